@@ -32,7 +32,12 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 		return done, err
 	}
 	a.probeFirst(ctx)
-	if _, err := a.ReadCurrent(); err != nil && a.unknownVersion != nil {
+	if a.Installs {
+		if err := a.confirmInstall(ctx); err != nil {
+			return done, err
+		}
+	}
+	if _, err := a.ReadCurrent(); err != nil && a.unknownVersion != nil && !a.Installs {
 		return done, a.unknownVersion
 	}
 	if err := p.checkAccess(); err != nil {
@@ -45,6 +50,9 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 	defer unlock()
 	if a.earlier, err = p.earlier(); err != nil { // read and check the earlier adoption again, now under the lock
 		return done, err
+	}
+	if a.Installs && !lacksFiles(a.Service, p.Manifest.Paths) {
+		return done, host.Refused("%s was not installed, because its files have appeared meanwhile: repeat the command", a.Name)
 	}
 	saved, err := takeSnapshot(a.Service)
 	if err != nil {
@@ -109,6 +117,10 @@ func (a *adopter) probeFirst(ctx context.Context) {
 	}
 	a.unknownVersion = host.Refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs",
 		a.Name, why, file)
+	if len(a.Absent) > 0 {
+		a.unknownVersion = host.Refused("%v. To install the service from the package instead, move away those of its paths that exist",
+			a.unknownVersion)
+	}
 }
 
 // checkAccess fails before anything is changed if this user cannot replace the paths.
@@ -163,6 +175,9 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 		return done, interruptedSwitch(a.Service)
 	}
 	a.record = a.newRecord()
+	if a.Installs {
+		return a.install(ctx, st)
+	}
 	layout := tree.Layout{Root: a.Root, Paths: a.record.Paths, Links: a.record.Links}
 
 	current, intact := a.intactTree()
@@ -187,12 +202,16 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	if err := a.capture(layout, missing); err != nil {
 		return done, err
 	}
+	filled, err := a.fill(ctx, missing)
+	if err != nil {
+		return done, err
+	}
 	holds, err := planHolds(ctx, a.Service, &a.record)
 	if err != nil {
 		return done, err
 	}
 
-	if err := crash.Point("adopt-record", func() error { return disk.WriteJSON(a.File(records.AdoptionFile), a.record) }); err != nil {
+	if err := a.writeRecord(); err != nil {
 		return done, err
 	}
 	if err := a.recordPackaged(current); err != nil {
@@ -218,7 +237,12 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 			return done, err
 		}
 	}
-	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: slices.Concat(hazards, doubts, trial, holds.notes)}, nil
+	notes := slices.Concat(hazards, doubts, filled, trial, holds.notes)
+	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: notes}, nil
+}
+
+func (a adopter) writeRecord() error {
+	return crash.Point("adopt-record", func() error { return disk.WriteJSON(a.File(records.AdoptionFile), a.record) })
 }
 
 // putToUse tests a tree that has new files, links the paths to it, and probes the service again.
@@ -228,6 +252,18 @@ func (a *adopter) putToUse(ctx context.Context, t records.Tree, hasNew bool) (no
 			return nil, err
 		}
 	}
+	if err := a.linkPaths(); err != nil {
+		return nil, err
+	}
+	more, err := a.probeAgain(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return append(notes, more...), a.proveUnit(ctx, t)
+}
+
+// linkPaths replaces each host path by a link into the current tree.
+func (a *adopter) linkPaths() error {
 	for _, path := range a.Manifest.Paths {
 		err := crash.Point("adopt-link", func() error {
 			swapped, err := link(a.Service, path)
@@ -237,14 +273,10 @@ func (a *adopter) putToUse(ctx context.Context, t records.Tree, hasNew bool) (no
 			return err
 		})
 		if err != nil {
-			return nil, fmt.Errorf("replace %s by a link: %w", a.Root+path, err)
+			return fmt.Errorf("replace %s by a link: %w", a.Root+path, err)
 		}
 	}
-	more, err := a.probeAgain(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return append(notes, more...), a.proveUnit(ctx, t)
+	return nil
 }
 
 // newRecord returns the record of this adoption, marked as unfinished.
@@ -263,7 +295,13 @@ func (a adopter) newRecord() records.Adoption {
 func (a adopter) finish(image string) error {
 	record, dir := a.record, a.TreeDir(image)
 	for _, path := range a.swapped {
-		if err := crash.Point("adopt-settle", func() error { return settle(a.Service, path, dir, record.Links) }); err != nil {
+		err := crash.Point("adopt-settle", func() error {
+			if record.Installs {
+				return dropVacated(a.Service, path)
+			}
+			return settle(a.Service, path, dir, record.Links)
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -286,6 +324,7 @@ func (a adopter) finish(image string) error {
 		}
 	}
 	record.Unfinished, record.PID, record.Adding = "", 0, nil
+	record.Installs = false
 	return crash.Point("adopt-done", func() error { return disk.WriteJSON(a.File(records.AdoptionFile), record) })
 }
 

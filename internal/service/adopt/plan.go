@@ -3,6 +3,7 @@ package adopt
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"os"
@@ -47,9 +48,14 @@ type Plan struct {
 	Member   string   // to pin
 	Signer   string   // the key that signed the package, if the package was verified with Keys
 	Absent   []string // paths that do not exist yet
+	Installs bool     // the host has none of the service's files, and gets those of the package
 
 	service  records.Service
 	contents hazard.Contents // the files of the service's tree in the package
+
+	pkg         *staging.Package
+	packaged    records.Tree // the record of that tree
+	manifestSum [sha256.Size]byte
 
 	allowWritableParent bool
 }
@@ -57,11 +63,12 @@ type Plan struct {
 // Adopted is the outcome of an adoption.
 type Adopted struct {
 	Version, Image string   // of the current tree
+	Installed      bool     // that tree is the package's, and the service has yet to be started
 	Notes          []string // for the operator
 }
 
-// PlanAdoption verifies a package, and plans the adoption of each of its services that has files
-// on this host. It changes nothing, and runs no command of the package.
+// PlanAdoption verifies a package, and plans the adoption of each of its services that has files on this host, or
+// is to get them. It changes nothing, and runs no command of the package. The plans read pkg when they are carried out.
 func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o Options) (plans []Plan, skipped []string, err error) {
 	p, proof, err := deploy.OpenPackage(ctx, pkg, size)
 	if err != nil {
@@ -83,11 +90,13 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o Options) (
 				plan.Absent = append(plan.Absent, path)
 			}
 		}
-		if len(plan.Absent) == len(block.Paths) {
+		plan.Installs = lacksFiles(plan.service, block.Paths) && belongsHere(ctx, root, m, block)
+		if len(plan.Absent) == len(block.Paths) && !plan.Installs {
 			skipped = append(skipped, block.Name)
 			continue
 		}
-		if _, err := deploy.RecordOf(proof, facts, block.Name); err != nil {
+		plan.pkg, plan.manifestSum = p, sha256.Sum256(proof.Manifest)
+		if plan.packaged, err = deploy.RecordOf(proof, facts, block.Name); err != nil {
 			return nil, nil, err
 		}
 		if err := plan.complete(ctx, proof, o); err != nil {
@@ -99,9 +108,22 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o Options) (
 		plans = append(plans, plan)
 	}
 	if len(plans) == 0 {
-		return nil, nil, host.Refused("%s is not installed on this host: %s does not exist. Install and start the service first, or correct the manifest's files field", m.Name, root+m.Services[0].Paths[0])
+		return nil, nil, refuseAll(root, m)
 	}
 	return plans, skipped, nil
+}
+
+// refuseAll explains why none of a package's services can be adopted or installed.
+func refuseAll(root string, m manifest.Manifest) error {
+	for _, block := range m.Services {
+		s := records.Service{Root: root, Name: block.Name}
+		if disk.Exists(s.File(records.AdoptionFile)) {
+			return host.Refused("%s is adopted, but %s and its other paths are gone: run `theseus service release %[1]s%[3]s`, "+
+				"and adopt it again to install the package's files", s.Name, root+block.Paths[0], s.RootFlag())
+		}
+	}
+	return host.Refused("%s is not installed on this host, which has neither the files nor the unit of any of its services: "+
+		"add the units that are to run here, or correct the manifest", m.Name)
 }
 
 // complete fills in a plan's keys and user, and returns an error if the host cannot carry it out.
@@ -155,6 +177,9 @@ func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) 
 	defer r.Close()
 	if p.contents, err = hazard.ReadContents(r); err != nil {
 		return host.Refused("the package's tree of %s cannot be read (%v): build the package again", p.service.Name, err)
+	}
+	if p.Installs {
+		return p.checkInstall(ctx)
 	}
 	a := adopter{Plan: *p, Service: p.service}
 	if a.earlier, err = p.earlier(); err == nil {

@@ -75,6 +75,24 @@ func checkDebs(ctx context.Context, s records.Service, next manifest.Debs) error
 	if err := refuseOlder(next.Own, deb.Replace(adopted, v.Current.Debs.Own)); err != nil {
 		return err
 	}
+	return checkRelations(s, next, installed)
+}
+
+// CheckRelations refuses packages whose relationships the host does not meet, for a service that has no tree yet.
+func CheckRelations(ctx context.Context, s records.Service, next manifest.Debs) error {
+	system := distro.System{Root: s.Root}
+	if len(next.Own) == 0 || !system.Dpkg() {
+		return nil
+	}
+	installed, err := system.Installed(ctx)
+	if err != nil {
+		return fmt.Errorf("list the host's Debian packages: %w", err)
+	}
+	return checkRelations(s, next, installed)
+}
+
+// checkRelations compares packages with those that dpkg has installed, and with those of the host's services.
+func checkRelations(s records.Service, next manifest.Debs, installed []deb.Package) error {
 	all, err := records.ServicesBelow(s.Root)
 	if err != nil {
 		return err

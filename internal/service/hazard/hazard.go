@@ -103,6 +103,17 @@ func (s Service) Check() (notes []string, err error) {
 	return slices.Compact(notes), nil
 }
 
+// CheckNew is Check for paths that hold no files yet. Only the unit's settings can be in their way.
+func (s Service) CheckNew() error {
+	for _, path := range s.Paths {
+		p := place{path: path, real: s.Root + path}
+		if found := s.inUnit(p); len(found) > 0 {
+			return s.refusal(p, found)
+		}
+	}
+	return nil
+}
+
 func (s Service) refusal(p place, found []finding) error {
 	f := found[0]
 	text := fmt.Sprintf("%s cannot be adopted, because %s %s: ", s.Root+p.path, s.Root+f.path, f.why)

@@ -64,6 +64,7 @@ type Adoption struct {
 
 	Unfinished string   `json:"unfinished,omitempty"` // "adopt" or "release", while one is under way
 	Adding     []string `json:"adding,omitempty"`     // paths that an unfinished adoption adds to the existing trees
+	Installs   bool     `json:"installs,omitempty"`   // an unfinished adoption takes all files from its package
 	PID        int      `json:"pid,omitempty"`        // process that runs a first adoption or a release; while it runs, the service is not listed
 }
 

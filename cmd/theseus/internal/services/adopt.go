@@ -1,7 +1,6 @@
 package services
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -33,7 +32,12 @@ func adoptCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		options.Member, options.AllowWritableParent = member, allowWritableParent
-		plans, skipped, err := planAdoption(c.Context(), args[0], options)
+		pkg, size, err := openPackage(args[0])
+		if err != nil {
+			return err
+		}
+		defer pkg.Close()
+		plans, skipped, err := adopt.PlanAdoption(c.Context(), pkg, size, options)
 		if err != nil {
 			return err
 		}
@@ -58,7 +62,7 @@ func adoptCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.Tell(nil, "adopted %s %s; nothing was restarted", plan.Manifest.Name, done.Version)
+			a.Tell(nil, "%s", outcomeOf(plan, done))
 			a.TellAll(done.Notes)
 		}
 		return nil
@@ -69,7 +73,10 @@ if the service is a systemd unit. It needs no login.
 The paths that the package's manifest names become links to the installed files, which move into a
 tree: the first version to roll back to. Nothing is restarted. A directory that holds data or is
 a working directory is refused, and a failed adoption is undone. Repeat the command to finish an
-interrupted adoption, or to allow other paths, another unit, user, commands or keys.`
+interrupted adoption, or to allow other paths, another unit, user, commands or keys.
+
+A host that has none of the paths gets the package's files, and you start the service.
+A single missing path is installed if the package has the running version.`
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign this service's packages (repeatable; default: the keys of the last adoption, else those of /etc/theseus/config.yaml)")
 	c.Flags().StringVar(&member, "member", "", "this host's member, for THESEUS_MEMBER (default: that of the last adoption, else the name in /etc/theseus/config.yaml, else the host name)")
 	c.Flags().StringVar(&root, "root", "", RootUsage)
@@ -109,20 +116,31 @@ func adoptOptions(root string, keys []string) (o adopt.Options, err error) {
 	return o, nil
 }
 
-func planAdoption(ctx context.Context, path string, o adopt.Options) (plans []adopt.Plan, skipped []string, err error) {
+func openPackage(path string) (f *os.File, size int64, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, nil, model.Problemf(model.NotFound, "open the package: %v", err)
+		return nil, 0, model.Problemf(model.NotFound, "open the package: %v", err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, nil, model.Problemf(model.Refused, "%s is not a file: name the package that `theseus package build` wrote", path)
+		return nil, 0, model.Problemf(model.Refused, "%s is not a file: name the package that `theseus package build` wrote", path)
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open the package: %w", err)
+	if f, err = os.Open(path); err != nil {
+		return nil, 0, fmt.Errorf("open the package: %w", err)
 	}
-	defer f.Close()
-	return adopt.PlanAdoption(ctx, f, info.Size(), o)
+	return f, info.Size(), nil
+}
+
+// outcomeOf describes a finished adoption in one line.
+func outcomeOf(p adopt.Plan, done adopt.Adopted) string {
+	adopted := "adopted " + p.Manifest.Name + " " + done.Version
+	if !done.Installed {
+		return adopted + "; nothing was restarted"
+	}
+	start := "start it with its supervisor"
+	if p.Manifest.Unit != "" {
+		start = "start it with `systemctl enable --now " + p.Manifest.Unit + "`"
+	}
+	return adopted + ", and installed its files; nothing was started: " + start
 }
 
 func confirmAdoption(c *cobra.Command, a *cli.App, plans []adopt.Plan, root string) error {
@@ -144,8 +162,11 @@ func describeAdoption(p adopt.Plan, root string) []string {
 	lines := []string{"service " + m.Name}
 	add := func(label, text string) { lines = append(lines, labelled(label, text)) }
 	for _, path := range m.Paths {
-		if slices.Contains(p.Absent, path) {
-			path += " (does not exist yet)"
+		switch {
+		case p.Installs:
+			path += " (to the package's files)"
+		case slices.Contains(p.Absent, path):
+			path += " (does not exist yet; installed if " + m.Version + " runs)"
 		}
 		add("becomes a link", root+path)
 	}
