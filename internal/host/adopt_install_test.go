@@ -108,7 +108,7 @@ func TestAdopt_InstallsForUnit(t *testing.T) {
 		err   string
 	}
 	fakehost.Each(t, map[string]testCase{
-		"stopped":            {},
+		"stopped":            {props: fakehost.Props{"WorkingDirectory": Library}},
 		"runs other files":   {props: fakehost.Props{"ActiveState": "active"}, err: "is not installed at these paths"},
 		"no unit":            {props: fakehost.Props{"LoadState": "not-found"}, err: "app.service is not-found"},
 		"writes in the path": {props: fakehost.Props{"ReadWritePaths": []string{Library}}, err: "ReadWritePaths="},

@@ -30,13 +30,14 @@ func TestAdopt_Unit(t *testing.T) {
 		file, err, note string
 	}
 	runs := fakehost.Process{Args: Program}
+	works := fakehost.Process{Args: Program, Cwd: Library, Started: 1 << 36}
 	fakehost.Each(t, map[string]testCase{
 		"runs the files":            {process: runs},
 		"unhealthy":                 {process: runs, file: "/healthy=false", note: "not healthy before"},
 		"runs other files":          {err: "runs none of the adopted files"},
 		"inactive":                  {props: fakehost.Inactive, err: "app.service is inactive"},
 		"unknown user":              {props: fakehost.Props{"User": "stranger"}, err: "not in /etc/passwd"},
-		"works in the directory":    {props: fakehost.Props{"WorkingDirectory": Library}, err: "WorkingDirectory= of app.service"},
+		"works in the directory":    {props: fakehost.Props{"WorkingDirectory": Library}, process: works},
 		"writes beside the program": {process: fakehost.Process{Writes: "/usr/bin/log"}, err: "may write in /usr/bin"},
 		"version changes":           {process: runs, file: "/running-version=test -L " + Program + " && echo 2.0.0 || echo 1.0.0", err: `running-version printed "2.0.0"`},
 	}, func(h *fakehost.Host, c testCase) {

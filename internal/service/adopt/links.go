@@ -111,10 +111,14 @@ func checkUnchanged(s records.Service, path, dir string) error {
 
 // settle moves the original file of a linked path from its temporary name into the tree in dir. It replaces
 // the copy there, so that the files which the running service has open stay part of the tree. If the tree is
-// on another file system, the original stays next to the path until the service switches to another tree.
+// on another file system, or a process is pinned to the original's mount, the original stays next to the path
+// until the service switches to another tree.
 func settle(s records.Service, path, dir string, links map[string]string) error {
 	file := s.Root + path
 	if !disk.Exists(records.Spare(file)) || disk.IsLink(records.Spare(file)) {
+		return setAside(file)
+	}
+	if hazard.Pinned(disk.RealPlace(records.Spare(file))) {
 		return setAside(file)
 	}
 	for link, target := range links {

@@ -109,11 +109,19 @@ func release(ctx context.Context, s records.Service, undo bool, keep []string) (
 	return append(notes, left...), err
 }
 
-// checkMovable refuses to copy files to another file system while a process writes to them.
+// checkMovable refuses to copy files to another file system while a process writes to them, and to move
+// them out of the mount through which a process works in them.
 func checkMovable(s records.Service, a records.Adoption) error {
 	for _, path := range a.Paths {
 		real, err := filepath.EvalSymlinks(s.Root + path)
-		if err != nil || !s.Linked(path) || mountOf(real) == mountOf(filepath.Dir(s.Root+path)) {
+		if err != nil || !s.Linked(path) {
+			continue
+		}
+		if hazard.Pinned(real) {
+			return host.Refused("%s cannot be moved back, because a sandboxed process works there: "+
+				"stop the service, release it, and start it again", s.Root+path)
+		}
+		if mountOf(real) == mountOf(filepath.Dir(s.Root+path)) {
 			continue
 		}
 		writer, err := hazard.Writer(real)

@@ -87,11 +87,13 @@ func (s Service) Check() (notes []string, err error) {
 	written := s.writtenDirs(uses)
 	for _, p := range places {
 		confined, warnings := s.confinement(p, profiles, uses[p.path])
-		found := slices.Concat(inUse(uses[p.path]), s.inUnit(p), special(p), s.state(p, uses[p.path]), s.realPath(p), confined)
+		others, working := s.withoutUnitsDirectory(uses[p.path])
+		found := slices.Concat(inUse(others), s.inUnit(p), special(p), s.state(p, uses[p.path]),
+			s.writtenThere(p, working), s.realPath(p), confined)
 		if len(found) > 0 {
 			return nil, s.refusal(p, found)
 		}
-		notes = slices.Concat(notes, warnings, s.dropped(p))
+		notes = slices.Concat(notes, warnings, s.dropped(p), s.writableDirectory(p, working))
 	}
 	for _, p := range places { // check the parents last, because the remedy for any other hazard changes the adopted paths
 		found, warnings := s.writableParent(p, written)

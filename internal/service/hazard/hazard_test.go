@@ -35,7 +35,8 @@ func want(t *testing.T, s Service, text string) {
 func TestCheck_UnitSettingsThatAdoptionWouldBreak(t *testing.T) {
 	s := installed(t)
 	for settings, text := range map[string]string{
-		"WorkingDirectory=!@/opt/app":                       "name /opt/app/bin, /opt/app/spare instead",
+		"WorkingDirectory=!@/opt/app":                       "",
+		"WorkingDirectory=-@/opt/app/own":                   "name /opt/app/bin, /opt/app/spare instead",
 		"WorkingDirectory=@/opt":                            "",
 		"ReadWritePaths=-@/opt/app/spare":                   "name /opt/app/bin instead",
 		"BindPaths=@/opt/app/spare":                         "BindPaths= of app.service",

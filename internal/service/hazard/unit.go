@@ -47,7 +47,7 @@ func (u Unit) covers(file string, settings ...string) int {
 // inUnit finds the settings of the unit that a link into a tree would break.
 func (s Service) inUnit(p place) (found []finding) {
 	u := s.Unit
-	for _, setting := range []string{"ReadWritePaths", "BindPaths", "PIDFile", "EnvironmentFiles", "WorkingDirectory"} {
+	for _, setting := range []string{"ReadWritePaths", "BindPaths", "PIDFile", "EnvironmentFiles"} {
 		for _, path := range u.paths(setting) {
 			if real, err := filepath.EvalSymlinks(path); err == nil {
 				path = real // a link that points outside the adopted path stays a link
@@ -55,10 +55,11 @@ func (s Service) inUnit(p place) (found []finding) {
 			if tree.Within(path, p.real) {
 				at := p.path + path[len(p.real):]
 				found = append(found, finding{path: at, why: fmt.Sprintf("is named by %s= of %s", strings.Replace(setting, "Files", "File", 1), u.Name),
-					shallow: setting == "WorkingDirectory" || at == p.path})
+					shallow: at == p.path})
 			}
 		}
 	}
+	found = append(found, s.lostDirectory(p)...)
 	trees := s.Root + s.Trees
 	hide := func(why, setting string) {
 		found = append(found, finding{path: p.path, why: fmt.Sprintf("would be a link into %s, %s", trees, why),

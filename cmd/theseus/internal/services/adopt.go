@@ -71,8 +71,8 @@ func adoptCommand(a *cli.App) *cobra.Command {
 if the service is a systemd unit. It needs no login.
 
 The paths that the package's manifest names become links to the installed files, which move into a
-tree: the first version to roll back to. Nothing is restarted. A directory that holds data or is
-a working directory is refused, and a failed adoption is undone. Repeat the command to finish an
+tree: the first version to roll back to. Nothing is restarted. A directory that holds data or that
+the service writes to is refused, and a failed adoption is undone. Repeat the command to finish an
 interrupted adoption, or to allow other paths, another unit, user, commands or keys.
 
 A host that has none of the paths gets the package's files, and you start the service.
