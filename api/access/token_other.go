@@ -44,8 +44,8 @@ func (a *Control) IssueFor(r *http.Request, user string, ttl time.Duration, role
 	// The password's hash ties the token to this user, and not to a later one of the same name.
 	err = a.Write(a.Acting(r, who.User), fsm.OpTokenIssue, fsm.TokenIssue{Token: t, Password: u.Password})
 	if errors.Is(err, fsm.ErrNotFound) {
-		return "", model.Problemf(model.Conflict,
-			"no token was made, because %s was deleted or got a new password meanwhile: try again", user).About("users", user)
+		const why = "no token was made, because %s was deleted or got a new password meanwhile: try again"
+		return "", model.Problemf(model.Conflict, why, user).About("users", user)
 	}
 	if err != nil {
 		return "", err

@@ -52,7 +52,8 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 		return done, err
 	}
 	if a.Installs && !lacksFiles(a.Service, p.Manifest.Paths) {
-		return done, host.Refused("%s was not installed, because its files have appeared meanwhile: repeat the command", a.Name)
+		return done, host.Refused(
+			"%s was not installed, because its files have appeared meanwhile: repeat the command", a.Name)
 	}
 	saved, err := takeSnapshot(a.Service)
 	if err != nil {
@@ -118,8 +119,8 @@ func (a *adopter) probeFirst(ctx context.Context) {
 	a.unknownVersion = host.Refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs",
 		a.Name, why, file)
 	if len(a.Absent) > 0 {
-		a.unknownVersion = host.Refused("%v. To install the service from the package instead, move away those of its paths that exist",
-			a.unknownVersion)
+		a.unknownVersion = host.Refused("%v. To install the service from the package instead, "+
+			"move away those of its paths that exist", a.unknownVersion)
 	}
 }
 

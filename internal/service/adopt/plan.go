@@ -118,12 +118,13 @@ func refuseAll(root string, m manifest.Manifest) error {
 	for _, block := range m.Services {
 		s := records.Service{Root: root, Name: block.Name}
 		if disk.Exists(s.File(records.AdoptionFile)) {
-			return host.Refused("%s is adopted, but %s and its other paths are gone: run `theseus service release %[1]s%[3]s`, "+
-				"and adopt it again to install the package's files", s.Name, root+block.Paths[0], s.RootFlag())
+			return host.Refused("%s is adopted, but %s and its other paths are gone: "+
+				"run `theseus service release %[1]s%[3]s`, and adopt it again to install the package's files",
+				s.Name, root+block.Paths[0], s.RootFlag())
 		}
 	}
-	return host.Refused("%s is not installed on this host, which has neither the files nor the unit of any of its services: "+
-		"add the units that are to run here, or correct the manifest", m.Name)
+	return host.Refused("%s is not installed on this host, which has neither the files nor the unit "+
+		"of any of its services: add the units that are to run here, or correct the manifest", m.Name)
 }
 
 // complete fills in a plan's keys and user, and returns an error if the host cannot carry it out.

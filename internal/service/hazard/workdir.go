@@ -67,8 +67,9 @@ func (s Service) writtenThere(p place, working []use) (found []finding) {
 		info := p.files[path]
 		mayWrite := isRoot || writable(info)
 		if info.Mode().IsRegular() && mayWrite && info.ModTime().After(since.Add(clockError)) {
-			found = append(found, finding{path: path,
-				why: "was written since " + describe(pid) + " began to work there (if the service did not write it, restart it)"})
+			why := "was written since " + describe(pid) + " began to work there " +
+				"(if the service did not write it, restart the service)"
+			found = append(found, finding{path: path, why: why})
 		}
 	}
 	return found

@@ -3,7 +3,6 @@ package services
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -145,7 +144,7 @@ func companionFindings(ranges map[string]string, members map[string]model.Member
 			switch {
 			case version == "":
 				f.What = name + " reports no version"
-				f.Remedy = fmt.Sprintf("give its manifest a running-version, and check it with `theseus service test %s`", name)
+				f.Remedy = "give its manifest a running-version, and check it with `theseus service test " + name + "`"
 			case !manifest.InRange(ranges[name], version):
 				f.What = name + " runs in a version that the package does not work with"
 				f.Remedy = "upgrade " + name + " first, or stage a package that fits it"

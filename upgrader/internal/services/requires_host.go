@@ -50,7 +50,8 @@ func measure(s records.Service, q needsQuestion) (answer needsAnswer) {
 	last, err := lastBackup(s.Backups(), q.Backups)
 	if err != nil {
 		answer.Findings = append(answer.Findings, model.Finding{Name: preflight.Backup, Severity: model.Advice,
-			What: fmt.Sprintf("the backups of %s cannot be listed: %v", s.Name, err), Remedy: "let theseusd list that directory"})
+			What:   fmt.Sprintf("the backups of %s cannot be listed: %v", s.Name, err),
+			Remedy: "let theseusd list that directory"})
 	}
 	answer.LastBackup = last
 	return answer

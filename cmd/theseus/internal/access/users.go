@@ -88,7 +88,8 @@ func passwordCommand(a *cli.App) *cobra.Command {
 
 func tokenCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("token NAME", "Create and print a token for yourself or, as an admin, for any user", 1, 1, nil)
-	c.Long = c.Short + ".\n\nGive it to a program as THESEUS_TOKEN. Your own token, if created with another, does not outlive it.\n" +
+	c.Long = c.Short + ".\n\nGive it to a program as THESEUS_TOKEN. " +
+		"Your own token, if created with another, does not outlive it.\n" +
 		"A token for another user has that user's role, and does not end with your login."
 	ttl := cli.Duration(c.Flags(), "ttl", 8*time.Hour, "how long the token is valid, 30 days at most")
 	role := c.Flags().String("role", "", "role of the token, if lower than the user's: "+roles)

@@ -122,7 +122,8 @@ func openPackage(path string) (f *os.File, size int64, err error) {
 		return nil, 0, model.Problemf(model.NotFound, "open the package: %v", err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, 0, model.Problemf(model.Refused, "%s is not a file: name the package that `theseus package build` wrote", path)
+		return nil, 0, model.Problemf(model.Refused,
+			"%s is not a file: name the package that `theseus package build` wrote", path)
 	}
 	if f, err = os.Open(path); err != nil {
 		return nil, 0, fmt.Errorf("open the package: %w", err)
