@@ -53,6 +53,7 @@ var (
 		{"reference/migrations.md#Jobs", "theseus system upgrade unstage"},
 		{"packages.md#Catalogs", "theseus package sign theseus-1.0.0.zip --key packages.key"},
 		{"access.md", ""},
+		{"applications.md#A pipeline's token", ""},
 		{"monitoring.md", ""},
 		{"estate-file.md", ""},
 		{"reference/api.md", ""},
