@@ -322,6 +322,29 @@ components:
             began: {type: string, description: "start of the current attempt, to which from and told also refer"}
             from: {type: integer, description: items done when the attempt began}
             told: {type: string, description: time of the last progress report}
+            service:
+              type: object
+              description: present only for a service's migration
+              properties:
+                package: {type: string}
+                service: {type: string, description: the service whose files have the commands}
+                version: {type: string}
+                image: {type: string}
+                clusters:
+                  type: array
+                  description: the clusters whose data is not migrated yet
+                  items:
+                    type: object
+                    properties:
+                      cluster: {type: string}
+                      hosts: {type: array, items: {type: string}, description: ids of the members that may run it}
+                failure:
+                  type: object
+                  description: the last attempt, until it is counted
+                  properties:
+                    reason: {type: string}
+                    retry: {type: boolean, description: the command ended by itself}
+                last: {type: boolean, description: the job ends with its running attempt}
     MigrationPhase: {type: string, enum: [expand, migrate, contract, task]}
     MigrationCount:
       type: object

@@ -119,8 +119,8 @@ func (h nginxHost) reboot() {
 	h.run("units; systemctl start nginx")
 }
 
-func TestRootHelper_Nginx(t *testing.T) {
-	t.Parallel()
+// bootNginx boots a host that runs nginx, with the root helper of this source.
+func bootNginx(t *testing.T) nginxHost {
 	dir := must[string](t)(os.MkdirTemp("/opt", "theseus-e2e-"))
 	check(t, after.Include(dir))
 	t.Cleanup(func() { os.RemoveAll(dir) })
@@ -137,7 +137,12 @@ func TestRootHelper_Nginx(t *testing.T) {
 	o := operator{t, m, dir}
 	o.types(`id theseus || useradd --system theseus; mkdir -p /opt/theseus/bin /usr/share/nginx /usr/lib/theseus
 		rm -f /usr/bin/theseus; ln -s "$PWD/theseus" /usr/bin; ln -sf "$PWD/theseusd" /usr/lib/theseus; install nginx /usr/sbin`)
-	h := startNginx(o)
+	return startNginx(o)
+}
+
+func TestRootHelper_Nginx(t *testing.T) {
+	t.Parallel()
+	h := bootNginx(t)
 	h.adoptAndUpgrade()
 
 	// Query systemd both as root and as a member that has no bus daemon.

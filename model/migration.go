@@ -36,6 +36,9 @@ type Migration struct {
 	Stall  time.Duration     `json:"stall,omitempty" level:"5"`
 	Undo   bool              `json:"undo,omitempty" level:"5"` // the migration can reverse its changes
 	Images map[string]string `json:"images"`                   // platform to sha256:<hex> of the program
+
+	// Service is set in a package of services. The migration is then a command of that service, without Images.
+	Service string `json:"service,omitempty" level:"12"`
 }
 
 // DefaultMigrationDeadline limits one attempt, excluding pauses, unless the package sets a limit.
@@ -87,6 +90,8 @@ type JobMigration struct {
 
 	// Recent holds the current attempt's checkpoints of about the last minute, oldest first.
 	Recent []Reached `json:"recent,omitempty"`
+
+	Service *ServiceJob `json:"service,omitempty" level:"12"` // nil for a migration of Theseus's own data
 }
 
 // Reached is a migration's progress at a time (RFC 3339).

@@ -38,6 +38,9 @@ type Receipt struct {
 	Service  string `json:"service,omitempty"`   // the name of the package
 	Restart  bool   `json:"restart,omitempty"`   // a rolling restart, which has no Archive
 	NoReturn string `json:"no-return,omitempty"` // when the upgrade passed its point of no return
+	// Migrated names the service's migrations that were done at that time, and Unmigrated its others.
+	Migrated   []string `json:"migrated,omitempty"`
+	Unmigrated []string `json:"unmigrated,omitempty"`
 
 	Hosts *HostRun `json:"hosts,omitempty"` // a patch or a reboot, which has no Archive and no versions
 	// Untried names the versions that other hosts got and no first host did; Superseded is as in Bake.

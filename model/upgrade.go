@@ -282,6 +282,8 @@ type Upgrade struct {
 	Approved       string          `json:"approved,omitempty" level:"7"`
 	ServiceBackups []ServiceBackup `json:"service-backups,omitempty" level:"7"`
 	Finalize       *Finalization   `json:"finalize,omitempty" level:"8"`
+	// Deferred names the migrations that this upgrade leaves to a later one; see OwedMigration.
+	Deferred []string `json:"deferred,omitempty" level:"12"`
 
 	// MoreTurns holds the open turns other than Turn. It is empty while Turn is nil.
 	MoreTurns []Turn `json:"more-turns,omitempty" level:"7"`

@@ -52,6 +52,9 @@ func serviceFacts(text []byte, all sums, by signature) (Facts, error) {
 		expected = append(expected, name)
 		f.Services = append(f.Services, s.Build(all[archivefile.ManifestName], tree))
 	}
+	for _, one := range m.Migrations {
+		f.Migrations = append(f.Migrations, one.Record())
+	}
 	for _, name := range all.names() {
 		if !slices.Contains(expected, name) {
 			return Facts{}, archivefile.Refused("%s is not the tree of any service that %s names: a package contains either theseusd or services; leave the file out", name, archivefile.ManifestName)

@@ -76,7 +76,7 @@ func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 		space += uint64(q.Size + q.Size/8)
 	}
 	p, err := u.look()
-	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0
+	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0 && !p.Upgrade.OfServices()
 	return preflight.Needs{
 		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.Paths{},
 		Migrations: migrates && p.Upgrade.Archive.Digest == q.Archive && !p.Members[u.Self.ID].Observer,

@@ -35,6 +35,8 @@ func (u *Upgrader) openServices() {
 			return installer.Manager(system.Config{}).Builds(ctx).Sources()
 		},
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
+	u.migrator = services.NewMigrator(u.agent.Services.Config, calls)
+	u.Migrations.OnHosts = u.migrator.Migrate
 	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
 	u.root = rootwatch.New(rootwatch.Config{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
 		Package: func(digest string) (io.ReaderAt, error) { return u.Store.Archive(digest) }, Wake: u.loop.Wake, Log: u.Log})
@@ -46,6 +48,7 @@ func (u *Upgrader) WatchServices(ctx context.Context) error {
 	both, ctx := errgroup.WithContext(ctx)
 	both.Go(func() error { return u.agent.Run(ctx) })
 	both.Go(func() error { return u.agent.WatchHost(ctx) })
+	both.Go(func() error { return u.migrator.Run(ctx) })
 	both.Go(func() error { return u.keyRelay.Run(ctx) })
 	both.Go(func() error { return u.root.Run(ctx) })
 	return both.Wait()

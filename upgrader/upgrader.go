@@ -176,6 +176,7 @@ type Upgrader struct {
 	troubles *troubles
 
 	agent     *agent.Agent
+	migrator  *services.Migrator
 	keyRelay  *services.KeyRelay
 	root      *rootwatch.Watcher
 	trials    *trial.Runner

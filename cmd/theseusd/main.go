@@ -68,7 +68,7 @@ func main() {
 func run(ctx context.Context, args []string, stdout io.Writer, stderr *logQueue) error {
 	root := serveCommand(stderr)
 	root.AddCommand(checkConfigCommand(), selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), serviceHelperCommand(stderr), repairCommand(), manCommand(), crashPointsCommand())
-	root.AddCommand(finishSelfUpgradeCommand(stderr), restoreServicesCommand(stderr))
+	root.AddCommand(finishSelfUpgradeCommand(stderr), restoreServicesCommand(stderr), superviseMigrationCommand())
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

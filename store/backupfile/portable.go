@@ -26,6 +26,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
 	u.ScheduledTry, u.Bake = 0, nil
 	u.Lost = nil
+	u.Deferred = nil
 	u.Withheld = nil
 	u.Options.On, u.Options.First = nil, nil
 	u.Options.Alerts = nil
@@ -62,6 +63,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	for i := range u.Archive.Migrations {
 		m := &u.Archive.Migrations[i]
 		m.Stall, m.Undo = 0, false
+		m.Service = ""
 	}
 	return u
 }

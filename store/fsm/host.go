@@ -180,8 +180,12 @@ func noteHostWork(e entry, c HostWork) error {
 }
 
 // giveUpHost ends a host's maintenance at once, or fails its turn. If the host has neither a maintenance nor a
-// turn, it drops the unprepare commands that keep failing on that host.
+// turn, it drops the unprepare commands that keep failing on that host. It also ends the host's attempts at migrations.
 func giveUpHost(e entry, c HostRef) error {
+	attempted, err := giveUpAttempts(e, c)
+	if err != nil {
+		return err
+	}
 	estate, err := NewView(e.tx).estate()
 	if err != nil {
 		return err
@@ -191,6 +195,9 @@ func giveUpHost(e entry, c HostRef) error {
 		return putMaintenance(e, c.Member, nil)
 	}
 	u := held.Run
+	if !kind.Of(u).TakesHost && attempted {
+		return nil
+	}
 	if !kind.Of(u).TakesHost {
 		return giveUpUnprepare(e, c.Member)
 	}

@@ -272,10 +272,13 @@ func TestGate_WholeHost(t *testing.T) {
 // Operators and tests read from the features whether the cluster has reached this build's level.
 func TestFeatures_OffBelowTheirLevel(t *testing.T) {
 	for level, want := range map[int][]string{
-		8:     {"whole-host", "cluster-identity", "proxy-order", "proofs", "steering", "observer-waves", "migration-record"},
-		9:     {"cluster-identity", "proxy-order", "proofs", "steering", "observer-waves", "migration-record"},
-		10:    {"proxy-order", "proofs", "steering", "observer-waves", "migration-record"},
-		11:    {"migration-record"},
+		8: {"whole-host", "cluster-identity", "proxy-order", "proofs", "steering", "observer-waves", "migration-record",
+			"service-migrations"},
+		9: {"cluster-identity", "proxy-order", "proofs", "steering", "observer-waves", "migration-record",
+			"service-migrations"},
+		10: {"proxy-order", "proofs", "steering", "observer-waves", "migration-record",
+			"service-migrations"},
+		11:    {"migration-record", "service-migrations"},
 		Level: nil,
 	} {
 		for _, f := range Features() {

@@ -146,6 +146,11 @@ func endJob(e entry, c JobEnd) error {
 			return ErrConflict
 		}
 		j.State, j.Error, j.Ended = c.To, c.Error, e.at
+		if j.OfService() != nil {
+			if err := endServiceAttempts(e, j); err != nil {
+				return err
+			}
+		}
 		if c.Error == "" {
 			return logJob(e, j, model.JobLineRunner, c.Note)
 		}
@@ -168,6 +173,13 @@ func triggerJob(e entry, c JobAsk) error {
 
 // cancelJob ends a job. Further commands from its runner are refused.
 func cancelJob(e entry, c JobAsk) error {
+	j, ofService, err := serviceJobOf(e, c.ID)
+	if err != nil {
+		return err
+	}
+	if ofService {
+		return cancelServiceJob(e, j, c.Note)
+	}
 	return changeJob(e, c.ID, func(j *model.Job) error {
 		if j.State.Over() {
 			return ErrConflict
@@ -227,6 +239,9 @@ func (v *View) Jobs() ([]model.Job, error) { return jobsIn(v.tx) }
 func (v *View) Resting(j model.Job) (bool, error) {
 	if j.Migration == nil || j.Migration.Paused != "" {
 		return j.Migration != nil, nil
+	}
+	if j.OfService() != nil {
+		return false, nil // its open attempt goes on, and must be watched
 	}
 	u, err := v.Upgrade()
 	return err == nil && u != nil && u.ID == j.Migration.Upgrade && u.Paused != nil, err

@@ -72,6 +72,7 @@ type behaviour struct {
 
 	// From level 12.
 	recordsMigrations bool // see model.MigrationRecord
+	migratesServices  bool // see model.ServiceData
 }
 
 func behaviourAt(level int) behaviour {
@@ -97,6 +98,7 @@ func behaviourAt(level int) behaviour {
 		explainsFound:   level >= ServingLevel,
 
 		recordsMigrations: level >= DataLevel,
+		migratesServices:  level >= DataLevel,
 	}
 }
 

@@ -21,6 +21,17 @@ type JobMigrate struct {
 	Gentle  bool   `json:"gentle"`
 	Rate    int64  `json:"rate"`
 	Note    string `json:"note"` // for the transcript of the upgrade
+
+	// Phase is set only for a service's migration, like the fields below it. Without Service, no job is added.
+	Phase    model.MigrationPhase `json:"phase,omitempty" level:"12"`
+	Service  *model.ServiceJob    `json:"service,omitempty" level:"12"`
+	Deferred *Deferral            `json:"deferred,omitempty" level:"12"`
+	Past     bool                 `json:"past,omitempty" level:"12"` // the upgrade is no longer on record
+}
+
+// Deferral names the clusters in which a service's migration is left to a later upgrade.
+type Deferral struct {
+	Clusters []string `json:"clusters"`
 }
 
 // JobPace sets the speed of a migration job.
@@ -73,10 +84,13 @@ func migrationOps() map[Op]op {
 }
 
 func migrateJob(e entry, c JobMigrate) error {
+	if c.Phase != "" {
+		return migrateService(e, c)
+	}
 	return changeUpgrade(e.about(model.LineMigration), c.Upgrade, c.Note, func(u *model.Upgrade) error {
 		m, done := u.Archive.Migration(c.Action), slices.Contains(u.Migrated, c.Action)
 		switch {
-		case m == nil, done && !c.Again, u.Job != "", u.Stop, u.Rollback != "":
+		case m == nil, m.Service != "", done && !c.Again, u.Job != "", u.Stop, u.Rollback != "":
 			return ErrConflict
 		}
 		id := MigrationJob(c.Action, e.index)
@@ -117,7 +131,7 @@ func paceJob(e entry, c JobPace) error {
 	}
 	var paced model.Job
 	err = changeJob(e, c.ID, func(j *model.Job) error {
-		if j.Migration == nil || j.State.Over() {
+		if j.Migration == nil || j.OfService() != nil || j.State.Over() {
 			return ErrConflict
 		}
 		if c.Paused == "" {
@@ -242,11 +256,19 @@ func endMigration(e entry, u *model.Upgrade, forget bool, note string) error {
 			return err
 		}
 		u.Migrated, u.Again = nil, 0
+		u.Deferred = nil
 	}
 	if id == "" {
 		return nil
 	}
-	err := cancelJob(e, JobAsk{ID: id, Note: note})
+	_, ofService, err := serviceJobOf(e, id)
+	if err != nil {
+		return err
+	}
+	if ofService { // of all these causes, only an operator's rollback kills an attempt
+		return dismissServiceJob(e, id, note, forget && u.Asked != "")
+	}
+	err = cancelJob(e, JobAsk{ID: id, Note: note})
 	if errors.Is(err, ErrConflict) || errors.Is(err, ErrNotFound) {
 		return nil // the job has already ended
 	}
@@ -268,7 +290,7 @@ func held(row op) op {
 // unmigrated reports whether an upgrade must still migrate data before completion.
 func unmigrated(u *model.Upgrade) bool {
 	return slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool {
-		return m.Phase == model.Migrate && !slices.Contains(u.Migrated, m.Name)
+		return m.Phase == model.Migrate && !slices.Contains(u.Migrated, m.Name) && !slices.Contains(u.Deferred, m.Name)
 	})
 }
 
@@ -326,7 +348,11 @@ func migrationResult(j *model.Job) (note string, know func(*model.Upgrade)) {
 			u.Moved, u.Migrated = minus(u.Moved, j.Action), minus(u.Migrated, j.Action)
 		}
 	}
-	return fmt.Sprintf("%s: done, %d items", j.Action, j.Done), func(u *model.Upgrade) {
+	note = fmt.Sprintf("%s: done, %d items", j.Action, j.Done)
+	if j.OfService() != nil && j.Done == 0 { // a command need not report a figure
+		note = j.Action + ": done"
+	}
+	return note, func(u *model.Upgrade) {
 		u.Migrated = append(minus(u.Migrated, j.Action), j.Action)
 	}
 }

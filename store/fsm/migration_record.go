@@ -40,7 +40,7 @@ func changeMigrationRecord(e entry, change func(model.MigrationRecord) model.Mig
 // recordUnfinished records that an upgrade's migrations have left the data in two forms. A task converts no data.
 func recordUnfinished(e entry, u *model.Upgrade, names ...string) error {
 	for _, m := range u.Archive.Migrations {
-		if m.Phase == model.Task || !slices.Contains(names, m.Name) {
+		if m.Phase == model.Task || m.Service != "" || !slices.Contains(names, m.Name) {
 			continue
 		}
 		if err := recordMigration(e, u, m.Name, model.MigrationPartial); err != nil {
@@ -63,7 +63,7 @@ func recordMigration(e entry, u *model.Upgrade, name string, state model.Migrati
 // recordJobResult records the result of an upgrade's migration job that has ended.
 func recordJobResult(e entry, u *model.Upgrade, j *model.Job) error {
 	switch {
-	case j.State != model.JobDone:
+	case j.State != model.JobDone, j.OfService() != nil:
 		return nil
 	case j.Migration.Undo:
 		return recordMigration(e, u, j.Action, model.MigrationPending)

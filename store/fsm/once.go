@@ -78,7 +78,8 @@ func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) b
 		part.Members = slices.DeleteFunc(slices.Clone(u.Members), func(row model.Progress) bool { return elsewhere(row.ID) })
 		// A run that waits for days must not keep a service prepared that another owner has prepared.
 		keeps := u.Turn != nil || !dispatch.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
-		return keeps && NeedsPreparation(prep.Service, &part, nil, members)
+		migrates := len(part.Members) > 0 && KeepsPrepared(u, prep.Service)
+		return migrates || keeps && NeedsPreparation(prep.Service, &part, nil, members)
 	})
 }
 

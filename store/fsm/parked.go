@@ -31,6 +31,14 @@ func changeParked(e entry, change func([]model.Upgrade) []model.Upgrade) error {
 
 // park moves a finished service upgrade to the parked list. It replaces parked upgrades of the same services.
 func park(e entry, u model.Upgrade) error {
+	if !u.Completed {
+		if err := forgetDropped(e, &u); err != nil {
+			return err
+		}
+	}
+	if err := leaveMigrations(e, &u); err != nil {
+		return err
+	}
 	u.Completed, u.Paused = true, nil
 	if err := e.dropRun(u.ID); err != nil {
 		return err

@@ -256,6 +256,7 @@ func (v *View) Check() error {
 		func() error { _, err := listPrefix[[]proof.Approval](tx, bucketRecords, keyRunApprovals); return err },
 		func() error { _, err := v.Troubles(); return err },
 		func() error { _, err := v.MigrationRecord(); return err },
+		func() error { _, err := v.ServiceData(); return err },
 		func() error { _, err := v.settings(); return err },
 		func() error { _, err := listPrefix[proof.Host](tx, bucketRecords, proofKey("")); return err },
 		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },

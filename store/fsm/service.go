@@ -182,6 +182,9 @@ func completeRun(e entry, c UpgradeComplete) error {
 	if u.Phase != model.PhaseFinished || u.Completed || u.Rollback != "" || u.Finalizing() || slices.ContainsFunc(u.Members, blocks) {
 		return ErrConflict
 	}
+	if unmigrated(&u) {
+		return ErrConflict
+	}
 	service := pass.Unfinalized(&u)
 	if service == "" {
 		return markCompleted(e, c.ID, c.Note)
@@ -195,6 +198,9 @@ func completeRun(e entry, c UpgradeComplete) error {
 func markCompleted(e entry, id, note string) error {
 	return changeUpgrade(e.about(model.LineComplete), id, note, func(u *model.Upgrade) error {
 		u.Completed = true
+		if err := forgetDropped(e, u); err != nil {
+			return err
+		}
 		return changeCluster(e, func(cluster *model.Cluster) error {
 			cluster.Forgive(u.Archive)
 			return nil

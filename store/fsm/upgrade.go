@@ -115,6 +115,12 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Phase, u.Since, u.Final = model.PhaseChecking, e.at, ""
 		u.Paused, u.Rollback, u.Back, u.Proof = nil, "", "", nil
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
+		if b.migratesServices && u.OfServices() {
+			u.Deferred = nil
+			if !slices.Equal(u.Options.On, c.Options.On) { // other hosts may have other data
+				u.Migrated = nil
+			}
+		}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
 		u.Pass, u.Approved = "", ""
@@ -285,6 +291,9 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return keepAsRelease(e, u)
 	}
 	if err := endMigration(e, &u, false, "the upgrade was stopped"); err != nil {
+		return err
+	}
+	if err := leaveMigrations(e, &u); err != nil {
 		return err
 	}
 	if err := recordAbandoned(e, &u); err != nil {

@@ -174,7 +174,13 @@ func refusal(m model.Member, lacking rollout.Lacking, short string) error {
 // notes lists the work that stopping m would delay.
 func notes(p ledger.Picture, m model.Member) []string {
 	notes := []string{}
-	if p.Job != nil && p.Job.State == model.JobRunning && p.Job.Runner == m.ID {
+	for _, a := range p.ServiceData.Attempts {
+		if a.Member == m.ID {
+			notes = append(notes, fmt.Sprintf("its host runs the migration %s of %s, which a reboot would kill",
+				a.Name, a.Service))
+		}
+	}
+	if p.Job != nil && p.Job.State == model.JobRunning && p.Job.Runner == m.ID && p.Job.OfService() == nil {
 		notes = append(notes, fmt.Sprintf("it runs the job %s, which would continue from its last checkpoint on another member", p.Job.ID))
 	}
 	return notes

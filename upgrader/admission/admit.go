@@ -76,7 +76,9 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 		return a, err
 	}
 	a = withFacts(a, facts)
-	a.Migrations = compat.MigrationsFor(p, a)
+	if !a.OfServices() { // a service's data is its own record
+		a.Migrations = compat.MigrationsFor(p, a)
+	}
 	p = p.Without(exclude...)
 	if err := checkCompatible(p, a); err != nil {
 		return a, err
@@ -124,6 +126,11 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 		if (manifest.WideVersion(b.Version, b.From) || manifest.WideVersion(a.Version, "")) && fsm.GateDebVersions(p.Cluster) != nil {
 			return model.Problemf(model.Refused, "the package of %s has a \"version\" or \"from\" value that protocol level %d of this cluster cannot read: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
 		}
+	}
+	if a.OfServices() && len(a.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
+		return model.Problemf(model.Refused, "the package of %s has migrations, which this cluster's protocol "+
+			"level %d does not support: first complete an upgrade of theseusd to this release",
+			a.Title(), p.Cluster.Level)
 	}
 	if err := fsm.GateCommands(a.Services, p.Cluster); err != nil {
 		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -86,6 +87,9 @@ func removable(p ledger.Picture) error {
 	}
 	if up.Phase == model.PhaseFinished && up.Rollback != "" {
 		return report.RefuseRollingBack(up)
+	}
+	if up.OfServices() && pass.Unfinalized(up) == "" {
+		return nil // its unfinished migrations stay on record as owed
 	}
 	if up.Phase == model.PhaseFinished && !up.Completed && rollout.Unsettled(up) && (hasLateMembers(p) || len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0) {
 		return report.RefuseInBetween(p, up, "it is deleted")

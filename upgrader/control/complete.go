@@ -108,6 +108,9 @@ func (s *Service) awaitFinalize(ctx context.Context, run *model.Upgrade) error {
 // returns the version if it completed the upgrade. While members lag behind, completion keeps waiting for
 // them, even after unstaging.
 func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string) (version string, err error) {
+	if up := p.Upgrade; up.OfServices() && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {
+		return up.Archive.Version, nil // its removal makes it permanent, and records what it owes
+	}
 	var r completeRequest
 	if !kind.Of(p.Upgrade).MovesCluster { // a service upgrade is kept on record (parked), so lagging hosts can catch up later
 		if pass.Unfinalized(p.Upgrade) == "" { // a finalize command may lock lagging hosts out, so with one pending the operator must name them

@@ -30,6 +30,9 @@ func (s *Service) Pause(ctx context.Context, by string) error {
 // pauseRefusal explains why an upgrade cannot be paused, and what can be paused instead.
 func pauseRefusal(up *model.Upgrade, j *model.Job) error {
 	switch {
+	case j.OfService() != nil && j.State != model.JobFailed:
+		return model.Problemf(model.Conflict, "no host waits for its turn, and a service's migration cannot be paused: "+
+			"`theseus jobs cancel %s` kills its attempt", j.ID)
 	case j != nil && (j.State == model.JobWaiting || j.State == model.JobRunning):
 		return model.Problemf(model.Conflict, "no member waits for its turn, but data is being migrated: `theseus jobs pause %s` pauses that", j.ID)
 	case up.Rollback != "":

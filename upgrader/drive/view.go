@@ -111,7 +111,7 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
 		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.Job, Maintenance: p.Maintenance != nil,
-		Estate: p.Estate(), Yields: v.wait == yielding, Absent: d.absences(),
+		Estate: p.Estate(), Yields: v.wait == yielding, Absent: d.absences(), Owed: p.ServiceData.Owed,
 	}
 	if p.Upgrade == nil {
 		return s

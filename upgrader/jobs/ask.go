@@ -102,6 +102,9 @@ func (r *Runner) pace(ctx context.Context, id string, change func(*fsm.JobPace))
 		return j, err
 	case j.Migration == nil:
 		return j, model.Problemf(model.Conflict, "%s is not a migration: it cannot be paused or slowed down", j.Action).About("jobs", id)
+	case j.OfService() != nil:
+		return j, model.Problemf(model.Conflict, "%s is a service's migration, which cannot be paused or slowed down: "+
+			"`theseus jobs cancel %s` kills its attempt", j.Action, id).About("jobs", id)
 	case j.State.Over():
 		return j, model.Problemf(model.Conflict, "the job is %s", j.State).About("jobs", id)
 	}
@@ -148,6 +151,10 @@ func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 	}
 	if needed, err := r.needed(j); err != nil {
 		return j, err
+	} else if needed && j.OfService() != nil {
+		return j, model.Problemf(model.Conflict, "%s has failed, and its upgrade needs it: retry it with "+
+			"`theseus jobs run %[1]s`, or end the upgrade with `theseus system upgrade unstage`",
+			j.Action).About("jobs", id)
 	} else if needed {
 		return j, model.Problemf(model.Conflict, "%s is a migration that an upgrade needs, so it cannot be cancelled: pause it with `theseus jobs pause %s`, or roll back with `theseus system upgrade rollback`", j.Action, id).About("jobs", id)
 	}
@@ -166,6 +173,10 @@ func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 func (r *Runner) needed(j model.Job) (is bool, err error) {
 	if j.Migration == nil || j.State.Over() {
 		return false, nil
+	}
+	if j.OfService() != nil { // to cancel an active one kills its attempt, and the job then fails
+		up, err := fsm.Find(r.Store, (*fsm.View).Run, j.Migration.Upgrade)
+		return j.State == model.JobFailed && up != nil && up.Job == j.ID, err
 	}
 	err = r.Store.View(func(v *fsm.View) error {
 		up, err := v.Upgrade()

@@ -233,7 +233,9 @@ func (r *Runner) retryDelay(j model.Job) time.Duration {
 // is read again afterwards.
 func (r *Runner) begin(ctx context.Context, j model.Job, action Action) error {
 	note := fmt.Sprintf("%s begins", r.Self.Name)
-	if j.Epoch > 0 {
+	if j.OfService() != nil {
+		note = fmt.Sprintf("%s follows the job", r.Self.Name)
+	} else if j.Epoch > 0 {
 		note = fmt.Sprintf("%s continues from %s", r.Self.Name, describeCheckpoint(j.Checkpoint))
 	}
 	err := r.propose(ctx, fsm.OpJobTake, fsm.JobTake{ID: j.ID, Epoch: j.Epoch, Runner: r.Self.ID, Boot: r.Self.Boot, Note: note})

@@ -39,8 +39,9 @@ type Picture struct {
 	Holds     hold.Record
 	Approving []model.PatchSchedule // the schedules that require approval
 
-	Migrations model.MigrationRecord // set from fsm.DataLevel on
-	ReleaseJob *model.Job            // the current migration job of Release, even if another run is on record
+	Migrations  model.MigrationRecord // set from fsm.DataLevel on
+	ServiceData model.ServiceData     // likewise
+	ReleaseJob  *model.Job            // the current migration job of Release, even if another run is on record
 
 	whole *Picture // the picture that Subject derived this one from
 }
@@ -193,6 +194,9 @@ func Read(v *fsm.View) (p Picture, err error) {
 		return p, err
 	}
 	if p.Migrations, err = v.MigrationRecord(); err != nil {
+		return p, err
+	}
+	if p.ServiceData, err = v.ServiceData(); err != nil {
 		return p, err
 	}
 	if p.ReleaseJob, err = JobAtWork(v, p.Release); err != nil {

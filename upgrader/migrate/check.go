@@ -81,7 +81,7 @@ func (r *Runner) finalCheck(ctx context.Context, up *model.Upgrade, before func(
 	}
 	left = map[string]string{}
 	for _, m := range up.Archive.Migrations {
-		if m.Phase != model.Migrate {
+		if m.Phase != model.Migrate || m.Service != "" { // a service's migration is checked in its job
 			continue
 		}
 		before()

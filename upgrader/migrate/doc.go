@@ -3,5 +3,5 @@
 // from its last checkpoint.
 //
 // Package rollout decides when a migration is due, package jobs decides which member runs it, and package
-// program manages the process.
+// program manages the process. A service's migration is a job too, but runs on the service's hosts; see Config.OnHosts.
 package migrate

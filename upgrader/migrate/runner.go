@@ -50,6 +50,8 @@ type Config struct {
 	Access
 	// Package opens this member's copy of a package.
 	Package func(context.Context, model.Archive) (*staging.Package, error)
+	// OnHosts runs the job of a service's migration, whose attempts are processes on the service's hosts.
+	OnHosts func(context.Context, model.Job) error
 	// Busy is called by Complete to tell the loop's watchdog how long the next step may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
@@ -70,6 +72,9 @@ func New(c Config) *Runner {
 // Migrate runs a migration job, resuming at its checkpoint.
 func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	j := a.Job()
+	if j.OfService() != nil {
+		return r.OnHosts(ctx, j)
+	}
 	p, err := r.ledger.Look()
 	if err != nil {
 		return err
@@ -150,7 +155,7 @@ func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) 
 	}
 	up := p.Daemon().Record()
 	if up == nil || up.Archive.Migration(name) == nil {
-		return c, false, nil
+		return r.carriedByService(p, name)
 	}
 	c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members}, name)
 	if !due && rollout.OnlyMigrates(up) {

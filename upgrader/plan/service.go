@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -18,6 +19,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
 	plan.FromLabel, plan.ToLabel = pass.Labels(up)
+	plan.Steps = append(plan.Steps, migrationSteps(up, model.Expand, "before the first host")...)
 	for _, b := range up.Archive.Services {
 		part := pass.Of(up, b.Name)
 		var hosts []string
@@ -49,5 +51,17 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		takes := report.PassTime(past, b.Name, turns, start.Defaults().Probation)
 		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: formatEstimate(takes)})
 	}
+	plan.Steps = append(plan.Steps, migrationSteps(up, model.Migrate, "when every host has the new version")...)
+	plan.Steps = append(plan.Steps, migrationSteps(up, model.Contract, "after the completion")...)
 	return plan
+}
+
+// migrationSteps returns the step for the pending migrations of one phase, if there are any.
+func migrationSteps(up *model.Upgrade, phase model.MigrationPhase, when string) []model.PlanStep {
+	names := rollout.Unfinished(up, phase)
+	if len(names) == 0 {
+		return nil
+	}
+	what := fmt.Sprintf("%s, %s, while the service serves: %s", phase, when, strings.Join(names, ", "))
+	return []model.PlanStep{{Step: string(model.PhaseMigrating), What: what}}
 }

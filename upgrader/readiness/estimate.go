@@ -31,7 +31,7 @@ type estimates struct {
 // tryMigrations has every voter estimate the staged migrations, since any of them may lead and run them.
 func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, o model.Options, within time.Duration) *estimates {
 	e := &estimates{checker: c, upgrade: p.Upgrade, options: o, slowest: map[string]Estimate{}, why: map[string]string{}}
-	if p.Upgrade == nil || len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0 {
+	if up := p.Upgrade; up == nil || up.OfServices() || len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0 {
 		return e
 	}
 	var wg sync.WaitGroup
@@ -79,7 +79,7 @@ func (e *estimates) add(m model.Member, one Estimate) {
 // their size and duration.
 func (c *Checker) Migrations(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
 	e := c.tryMigrations(ctx, p, o, estimateLimit)
-	if e.upgrade == nil {
+	if e.upgrade == nil || e.upgrade.OfServices() { // a service's commands give no estimate
 		return nil
 	}
 	names := rollout.Unfinished(e.upgrade, model.Expand, model.Migrate)

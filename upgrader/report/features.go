@@ -38,7 +38,7 @@ func Features(p ledger.Picture, self model.Member, data model.MigrationReport, l
 // waitsForData describes the migrations that completion also waits for, with their progress.
 func waitsForData(p ledger.Picture, r model.MigrationReport) string {
 	left := Unmigrated(r, model.Expand, model.Migrate)
-	if up := p.Upgrade; left == "" || up == nil || up.Completed || up.Phase == model.PhaseStaged {
+	if up := p.Upgrade; left == "" || up == nil || up.OfServices() || up.Completed || up.Phase == model.PhaseStaged {
 		return ""
 	}
 	return "; completion waits for the migration of the data: " + left

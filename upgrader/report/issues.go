@@ -42,6 +42,7 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 		all = append(all, model.Finding{Name: model.FindingIssue, Member: p.Shown()[id].Name, What: what})
 	}
 	serviceIssues(p, add)
+	all = append(all, serviceDataIssues(p)...)
 	if p = p.Daemon(); p.Upgrade != nil {
 		for _, row := range p.Upgrade.Members {
 			for _, f := range memberFailures(p, row) {

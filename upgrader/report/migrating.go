@@ -3,8 +3,10 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -18,6 +20,12 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 	if up.Completed {
 		names, back = rollout.Unfinished(up, model.Contract, model.Task), nil
 	}
+	if up.OfServices() && !up.Completed {
+		back = []string{kind.ChoicesOf(up).Rollback}
+	}
+	if p.Job.OfService() != nil && !slices.Contains(names, p.Job.Action) { // an operator repeats an earlier phase
+		names = slices.Insert(names, 0, p.Job.Action)
+	}
 	if rollout.OnlyMigrates(up) {
 		names, back = rollout.Unfinished(up, model.MigrationPhases()...), nil
 	}
@@ -28,6 +36,11 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 		w.Timeout = true
 	}
 	switch j := p.Job; {
+	case j.OfService() != nil && j.State == model.JobFailed:
+		w.What, w.Since = "the operator: "+w.What, j.Ended
+		w.Choices = choices("theseus jobs log "+j.ID, "theseus jobs run "+j.Action+": runs it again")
+	case j.OfService() != nil:
+		attemptWait(p, w, back)
 	case j != nil && j.State == model.JobFailed:
 		w.What, w.Since = "the operator: "+w.What, j.Ended
 		w.Choices = choices("theseus jobs log "+j.ID, "theseus jobs run "+j.Action+": retries it from where it stopped")
@@ -62,6 +75,8 @@ func jobText(j *model.Job, name string) string {
 		how = fmt.Sprintf(", %d of %d (%d %%)", j.Done, j.Total, j.Done*100/j.Total)
 	}
 	switch {
+	case j.State == model.JobFailed && j.OfService() != nil:
+		return fmt.Sprintf("has failed and waits for an operator%s: %s", how, j.Error)
 	case j.State == model.JobFailed:
 		return fmt.Sprintf("failed %d times and waits for an operator%s: %s", j.Failures, how, j.Error)
 	case j.Migration.Paused != "":

@@ -58,6 +58,9 @@ func Migrations(c model.Cluster, up *model.Upgrade, all []model.Job) model.Migra
 	for _, m := range up.Archive.Migrations {
 		one := progressOf(up, m, jobOf(up, m.Name, all))
 		r.Migrations = append(r.Migrations, one)
+		if rollout.IsDeferred(up, m.Name) {
+			continue
+		}
 		if up.Completed || rollout.OnlyMigrates(up) || m.Phase == model.Expand || m.Phase == model.Migrate {
 			due = append(due, one)
 		}
@@ -115,7 +118,7 @@ func stateOfJob(up *model.Upgrade, j *model.Job) string {
 	switch {
 	case j.State == model.JobFailed, rollout.Stalled(j):
 		return dataFailed
-	case j.Migration.Paused != "", up.Paused != nil:
+	case j.Migration.Paused != "", up.Paused != nil && j.OfService() == nil:
 		return dataPaused
 	case j.State == model.JobRunning:
 		return DataRunning
@@ -226,6 +229,9 @@ func describeState(up *model.Upgrade, r model.MigrationReport, all []model.Job, 
 		return fmt.Sprintf("the upgrade to %s has not started: `%s`", r.Version, start)
 	case isRolledBack(up):
 		return rolledBackText(up)
+	case len(up.Deferred) > 0 && (r.State == dataCompleted || r.State == dataDone):
+		return fmt.Sprintf("%s is left to a later upgrade, because a host of its cluster lacks %s: see `theseus status`",
+			strings.Join(up.Deferred, ", "), r.Version)
 	case r.State == dataCompleted:
 		return fmt.Sprintf("the upgrade to %s is completed, and its data is migrated", r.Version)
 	case r.State == dataDone:
@@ -252,7 +258,8 @@ func describeState(up *model.Upgrade, r model.MigrationReport, all []model.Job, 
 
 func rolledBackText(up *model.Upgrade) string {
 	left := "their changes were undone"
-	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Migrate && !m.Undo }) {
+	stays := func(m model.Migration) bool { return m.Phase == model.Migrate && !m.Undo }
+	if up.OfServices() || slices.ContainsFunc(up.Archive.Migrations, stays) {
 		left = "changes that cannot be undone stay, and the previous version reads them"
 	}
 	return fmt.Sprintf("the upgrade to %s was rolled back, and its migrations ended: %s", up.Archive.Version, left)
@@ -282,7 +289,7 @@ func failedText(up *model.Upgrade, m model.MigrationProgress, start string) stri
 	switch {
 	case up.Phase == model.PhaseFailed:
 		retry = "`" + start + "`"
-	case rollout.GivenUp(up):
+	case rollout.GivenUp(up), up.OfServices():
 		retry = fmt.Sprintf("`theseus jobs run %s`", m.Name)
 	}
 	return fmt.Sprintf("%s has failed and waits for an operator (%s): fix the cause, then %s", m.Name, m.Error, retry)
@@ -319,6 +326,9 @@ func runningText(m model.MigrationProgress, j *model.Job) string {
 
 func waitingText(up *model.Upgrade, m model.MigrationProgress, start string) string {
 	switch {
+	case m.Error != "" && up.OfServices():
+		return fmt.Sprintf("%s failed (%s) and is retried automatically, up to %d attempts; `theseus jobs log %s`",
+			m.Name, m.Error, model.JobTries, m.Job)
 	case m.Error != "":
 		return fmt.Sprintf("%s failed (%s) and is retried automatically from its checkpoint, up to %d attempts; `theseus jobs log %s`", m.Name, m.Error, model.JobTries, m.Job)
 	case up.Rollback != "":

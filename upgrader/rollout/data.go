@@ -46,9 +46,14 @@ func (v Situation) due() string {
 	return v.nextMigration(model.Expand, model.Migrate)
 }
 
-func expandDue(v Situation) bool   { return allChecked(v) && !needsBackup(v) && v.due() != "" }
-func migrateDue(v Situation) bool  { return !v.U.Completed && v.allAtTargetAndIdle() && v.due() != "" }
-func contractDue(v Situation) bool { return v.U.Completed && v.due() != "" }
+func expandDue(v Situation) bool  { return allChecked(v) && !needsBackup(v) && v.due() != "" }
+func migrateDue(v Situation) bool { return !v.U.Completed && v.allAtTargetAndIdle() && v.due() != "" }
+
+// contractDue reports whether a migration after the completion may begin. A late member of Theseus catches up before
+// it serves, but a late host goes on serving a service's old version.
+func contractDue(v Situation) bool {
+	return v.U.Completed && v.due() != "" && (v.kind().MovesCluster || v.allAtTarget())
+}
 
 // expandFailed reports whether an expand migration failed. No member needs a revert then: only data has
 // changed, and the previous version can still use that data.
@@ -71,15 +76,19 @@ func allMigrated(v Situation) bool {
 }
 
 // completableData reports whether the upgrade may complete after a final check of its migrated
-// data.
+// data. A service's migration has had its check in its own job.
 func completableData(v Situation) bool {
-	return completable(v) && slices.ContainsFunc(v.U.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Migrate })
+	migrates := func(m model.Migration) bool { return m.Phase == model.Migrate }
+	return v.kind().MovesCluster && slices.ContainsFunc(v.U.Archive.Migrations, migrates) && completable(v)
 }
 
 // mayRunMigration reports whether a migration may run now, even if it has run before.
 func (v Situation) mayRunMigration(m model.Migration) bool {
 	if Called(v) || v.turn != nil {
 		return false
+	}
+	if m.Service != "" {
+		return v.mayRepeatOnHosts(m)
 	}
 	if OnlyMigrates(v.U) { // in order: a contract migration removes the form that an earlier one reads
 		left := Unfinished(v.U, model.MigrationPhases()...)
@@ -102,6 +111,9 @@ func migration(v Situation) Action {
 // job returns the command body that creates a migration's job.
 func (v Situation) job(name string) fsm.JobMigrate {
 	m := v.U.Archive.Migration(name)
+	if m.Service != "" {
+		return v.serviceJob(*m)
+	}
 	background := v.U.Options.Mode == model.ModeBackground
 	// After a missed migration the cluster already serves both forms, so the writes can go on.
 	holds := m.Phase == model.Migrate && !background && !OnlyMigrates(v.U)
@@ -114,7 +126,8 @@ func (v Situation) job(name string) fsm.JobMigrate {
 // OnlyMigrates reports whether u is a package older than the cluster, staged for migrations that the data has missed.
 // It cannot be started: an operator runs each migration as a job.
 func OnlyMigrates(u *model.Upgrade) bool {
-	return len(u.Archive.Migrations) > 0 && u.Phase == model.PhaseStaged && policy.Older(u.Archive.Version, u.From)
+	own := len(u.Archive.Migrations) > 0 && !u.OfServices()
+	return own && u.Phase == model.PhaseStaged && policy.Older(u.Archive.Version, u.From)
 }
 
 // ConvertsData reports whether an upgrade has a migration other than a task.
@@ -145,7 +158,7 @@ func hasPhase(m model.Migration, phases []model.MigrationPhase) bool {
 // Unfinished returns the names of the upgrade's pending migrations in these phases.
 func Unfinished(up *model.Upgrade, phases ...model.MigrationPhase) (names []string) {
 	for _, m := range up.Archive.Migrations {
-		if hasPhase(m, phases) && !IsMigrated(up, m.Name) {
+		if hasPhase(m, phases) && !IsMigrated(up, m.Name) && !IsDeferred(up, m.Name) {
 			names = append(names, m.Name)
 		}
 	}

@@ -41,6 +41,8 @@ type Observed struct {
 	Open     bool            // the maintenance window is open
 	Job      *model.Job      // the job named by Upgrade.Job
 
+	Owed []model.OwedMigration // the unfinished migrations of services
+
 	// In an upgrade of services, Answered is about the instances of the current pass.
 	Leaders []string          // members whose instances led the service in that survey
 	Reasons map[string]string // by member, why its instance was unhealthy
@@ -178,7 +180,8 @@ func (v Situation) allAtTargetAndIdle() bool {
 
 func (v Situation) allAtTarget() bool {
 	if !v.kind().MovesCluster {
-		return !v.anyRow(func(p model.Progress) bool { return !Finished(p) })
+		finished := !v.anyRow(func(p model.Progress) bool { return !Finished(p) })
+		return finished && (len(v.U.Archive.Migrations) == 0 || v.instancesArrived())
 	}
 	for id := range v.Members {
 		if !v.unit(model.Progress{ID: id}).Arrived { // this includes a member that joined after the start

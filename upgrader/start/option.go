@@ -64,11 +64,14 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	if o.Throttle > 0 && len(a.Migrations) == 0 {
 		add("throttle", k.Name(a)+" has no migrations", "leave it out")
 	}
+	if o.Throttle > 0 && len(a.Migrations) > 0 && a.OfServices() {
+		add("throttle", "a service's migrations set their own pace", "leave it out")
+	}
 	moves := func(m model.Migration) bool { return m.Phase == model.Migrate }
 	if o.Mode == model.ModeBackground && !slices.ContainsFunc(a.Migrations, moves) {
 		add("mode", "no data is migrated by "+k.Name(a), "leave it out; --hold makes the completion wait for you")
 	}
-	if o.Stall > 0 && (o.Mode == model.ModeBackground || !slices.ContainsFunc(a.Migrations, moves)) {
+	if o.Stall > 0 && (o.Mode == model.ModeBackground || a.OfServices() || !slices.ContainsFunc(a.Migrations, moves)) {
 		add("stall", "no migration of "+k.Name(a)+" blocks other writes", "leave it out")
 	}
 	if why := report.BoundText(p); o.OnFailure == model.OnFailureRollback && why != "" {

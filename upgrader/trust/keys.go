@@ -150,7 +150,7 @@ func (k *Keys) verify(p staging.Proof, a model.Archive) error {
 func matchesSigned(a model.Archive, signed staging.Facts) bool {
 	for _, m := range a.Migrations {
 		if !slices.ContainsFunc(signed.Migrations, func(s model.Migration) bool {
-			return s.Name == m.Name && s.Phase == m.Phase && maps.Equal(s.Images, m.Images)
+			return s.Name == m.Name && s.Phase == m.Phase && s.Service == m.Service && maps.Equal(s.Images, m.Images)
 		}) {
 			return false
 		}

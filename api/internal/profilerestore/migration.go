@@ -58,7 +58,7 @@ func (s migrationState) mismatch(backup model.BackupHeader, history []model.Upgr
 	}
 	for _, j := range s.jobs {
 		switch {
-		case j.Migration == nil:
+		case j.Migration == nil, j.OfService() != nil:
 		case !j.State.Over():
 			return fmt.Sprintf("the migration %s has not finished", j.Action)
 		case since(j.Ended):
@@ -66,6 +66,9 @@ func (s migrationState) mismatch(backup model.BackupHeader, history []model.Upgr
 		}
 	}
 	for _, u := range s.upgrades { // check upgrades too, since only the newest jobs are kept
+		if u.OfServices() { // their migrations do not touch the profiles
+			continue
+		}
 		ahead := policy.Older(s.cluster.Version, u.Archive.Version)
 		if len(u.Migrated) > 0 && (since(u.Started) || ahead && backup.Cluster != s.cluster.ID) {
 			return fmt.Sprintf("the upgrade to %s has run the migration %s, whose changes are not in the backup", u.Archive.Version, u.Migrated[0])

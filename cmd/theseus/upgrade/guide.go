@@ -173,7 +173,11 @@ func (g *guide) chooseMode(u client.Upgrade) error {
 	if g.yes || g.o.Mode != "" || u.Migration == nil || !slices.ContainsFunc(u.Migration.Migrations, migrates) {
 		return nil
 	}
-	g.write("data is migrated: complete does it as part of the upgrade, and refuses other writes meanwhile;",
+	meanwhile := "and refuses other writes meanwhile;"
+	if u.OfService() {
+		meanwhile = "while the service serves;"
+	}
+	g.write("data is migrated: complete does it as part of the upgrade, "+meanwhile,
 		"background does it while the cluster serves, and the upgrade waits for theseus system upgrade complete")
 	for {
 		answer, err := g.app.Ask(g.c.Context(), "Mode, complete or background", model.ModeComplete)

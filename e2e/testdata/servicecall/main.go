@@ -1,7 +1,7 @@
 // Command servicecall makes one call of host.Host for the service nginx, as theseusd would, and
 // prints the answer.
 //
-//	servicecall services | probe | upgrade PACKAGE | back | present UNIT PATH
+//	servicecall services | probe | upgrade PACKAGE | back | present UNIT PATH | attempt ID
 package main
 
 import (
@@ -21,7 +21,7 @@ func main() {
 	}
 }
 
-func call(ctx context.Context, h host.Host, args []string) error {
+func call(ctx context.Context, h rootcall.Client, args []string) error {
 	all, err := h.Services(ctx)
 	if err != nil {
 		return err
@@ -38,6 +38,10 @@ func call(ctx context.Context, h host.Host, args []string) error {
 	case "back":
 		result, err := h.Switch(ctx, "nginx", all[0].Kept)
 		fmt.Printf("%+v\n", result)
+		return err
+	case "attempt":
+		s, err := h.Advance(ctx, "nginx", all[0].Image, host.AttemptOrder{ID: args[1], Migration: "fill", Start: true})
+		fmt.Printf("%+v\nfailure: %+v\n", s, s.Failure)
 		return err
 	case "upgrade":
 		return upgrade(ctx, h, args[1])

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/attempt"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
@@ -155,6 +156,9 @@ func (l Local) needsWith(ctx context.Context, pending []model.PackageChange, sto
 		if need, why := manager.WantsReboot(ctx); n.Reboot != model.NeedYes && need != model.NeedNo {
 			n.Reboot, n.RebootReason = need, why
 		}
+	}
+	if n.Inhibited == "" {
+		n.Inhibited = host.ErrorText(attempt.CheckIdle(ctx, root))
 	}
 	all, err := l.listRunning(ctx)
 	if err != nil {

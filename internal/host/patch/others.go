@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/attempt"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
@@ -39,7 +40,13 @@ var rebootOnly = lazyregexp.New(`^(` + strings.Join([]string{
 
 // ownUnits returns the units of Theseus itself.
 func (l Local) ownUnits() []string {
-	return []string{"theseusd.service", "theseus-service-helper.service", "theseus-patch.service", unit.Of(cmp.Or(l.Daemon, os.Getpid()))}
+	own := []string{"theseusd.service", "theseus-service-helper.service", "theseus-patch.service",
+		unit.Of(cmp.Or(l.Daemon, os.Getpid()))}
+	services, _ := records.ServicesBelow(l.Root) // Needs reports the error
+	for _, s := range services {
+		own = append(own, attempt.UnitOf(s.Name))
+	}
+	return own
 }
 
 // otherProcesses returns the processes of the units that are neither Theseus's own, nor its services, nor ignored.

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/attempt"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 )
@@ -30,6 +31,9 @@ func (l Local) Reboot(ctx context.Context, boot string) (host.Result, error) {
 	}
 	if installing, err := installer.Running(ctx, l.Root); err != nil || installing {
 		return host.Result{}, cmp.Or(err, installer.ErrRunning)
+	}
+	if err := attempt.CheckIdle(ctx, l.Root); err != nil {
+		return host.Result{}, err
 	}
 	if l.Root == "" {
 		if err := checkUndisturbed(ctx, c); err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/service/attempt"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -79,6 +80,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Log, err = instance.Log(ctx, local, q.Services[0])
 	case OpRun:
 		a.Result, err = instance.Run(ctx, local, q.Services[0], q.Image, q.Command)
+	case OpAttempt:
+		a.Attempt, err = attempt.Advance(ctx, local, q.Services[0], q.Image, q.Attempt)
 	case OpSwitch:
 		a.Result, err = deploy.Switch(ctx, local, q.Services[0], q.Image)
 	case OpResume:

@@ -29,8 +29,8 @@ const Protocol = 1
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
-// and undo-of of an order. Level 6 adds clients, review, keep-note and note.
-const HelperLevel = clientsLevel
+// and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt.
+const HelperLevel = attemptsLevel
 
 const (
 	systemLevel    = 2
@@ -38,6 +38,7 @@ const (
 	runsLevel      = 4
 	withholdLevel  = 5
 	clientsLevel   = 6
+	attemptsLevel  = 7
 )
 
 // Operation names a method of Host or System.
@@ -55,6 +56,7 @@ const (
 	OpSwitch  Operation = "switch"
 	OpResume  Operation = "resume"
 	OpPrune   Operation = "prune"
+	OpAttempt Operation = "attempt"
 
 	OpStop     Operation = "stop"
 	OpStart    Operation = "start"
@@ -137,6 +139,8 @@ type Request struct {
 
 	Checks clientcheck.Selection `json:"checks,omitzero"`
 	Note   []byte                `json:"note,omitempty"`
+
+	Attempt host.AttemptOrder `json:"attempt,omitzero"`
 }
 
 // Response is the helper's answer.
@@ -153,6 +157,7 @@ type Response struct {
 	Result     host.Result     `json:"result,omitzero"`
 
 	Clients clientcheck.Report `json:"clients,omitzero"`
+	Attempt host.AttemptState  `json:"attempt,omitzero"`
 
 	Status    model.HostStatus    `json:"status,omitzero"`
 	Findings  []model.Finding     `json:"findings,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/member/legacy"
@@ -135,6 +136,14 @@ func (c Client) Run(ctx context.Context, service, image string, command manifest
 	}
 	a, err := c.onService(ctx, service, Request{Operation: OpRun, Image: image, Command: command})
 	return a.Result, err
+}
+
+// Advance implements host.Attempts.
+func (c Client) Advance(ctx context.Context, service, image string,
+	order host.AttemptOrder) (host.AttemptState, error) {
+	q := Request{Operation: OpAttempt, Image: image, Attempt: order, Limit: 2 * time.Minute}
+	a, err := c.onService(ctx, service, q)
+	return a.Attempt, err
 }
 
 func (c Client) Switch(ctx context.Context, service, image string) (host.Result, error) {

@@ -2,6 +2,7 @@ package serviceupgrade
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/spec"
@@ -67,6 +68,16 @@ func (Answers) Finished(up *model.Upgrade, _ map[string]model.Member, but []stri
 }
 
 func (Answers) Completed(a model.Archive, _ string) string { return a.Title() }
+
+func (Answers) AddToReceipt(up *model.Upgrade, r *model.Receipt) {
+	for _, m := range up.Archive.Migrations {
+		if slices.Contains(up.Migrated, m.Name) {
+			r.Migrated = append(r.Migrated, m.Name)
+		} else {
+			r.Unmigrated = append(r.Unmigrated, m.Name)
+		}
+	}
+}
 
 func (Answers) Reverted(row model.Progress, host, from, to string) string {
 	return row.Service + " on " + host + " was reverted from " + from + " to " + to

@@ -20,17 +20,18 @@ type output struct {
 type capture struct {
 	r, w  *os.File
 	limit int
+	copy  io.Writer // may be nil
 	kept  []byte
 	cut   bool
 	done  chan struct{}
 }
 
-func newCapture(limit int) (*capture, error) {
+func newCapture(limit int, copyTo io.Writer) (*capture, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	c := &capture{r: r, w: w, limit: limit, done: make(chan struct{})}
+	c := &capture{r: r, w: w, limit: limit, copy: copyTo, done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
 		io.CopyBuffer(c, struct{ io.Reader }{r}, make([]byte, 4<<10)) // the copy runs until finish stops it
@@ -39,6 +40,9 @@ func newCapture(limit int) (*capture, error) {
 }
 
 func (c *capture) Write(p []byte) (int, error) {
+	if c.copy != nil {
+		c.copy.Write(p) // its failure must not block the command
+	}
 	c.kept = append(c.kept, p...)
 	if over := len(c.kept) - c.limit; over > 0 {
 		c.kept, c.cut = c.kept[:copy(c.kept, c.kept[over:])], true

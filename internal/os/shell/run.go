@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -29,6 +30,9 @@ type Command struct {
 	Wordy bool
 	// StdoutLimit is how many bytes of the standard output are kept; 0 is 16 KiB.
 	StdoutLimit int
+	// Output, if not nil, gets both streams as they are written, with secrets not masked. They then share
+	// one pipe, which keeps their order, so Outcome has both as Stdout.
+	Output io.Writer
 }
 
 // Outcome is how a command ended.
@@ -40,9 +44,11 @@ type Outcome struct {
 	// NoAnswer is set unless the command's own exit status is known: it timed out, was killed, or
 	// could not be found or run.
 	NoAnswer bool
-	Code     int    // the exit status, unless NoAnswer is set
-	Stdout   string // the end of the standard output, with secrets not masked
-	Stderr   string // the end of the standard error, with secrets masked
+	// CutOff is set if the command did not end by itself: it timed out, was interrupted, or a signal ended it.
+	CutOff bool
+	Code   int    // the exit status, unless NoAnswer is set
+	Stdout string // the end of the standard output, with secrets not masked
+	Stderr string // the end of the standard error, with secrets masked
 }
 
 // Err returns Failure as an error, or nil if the command succeeded.
@@ -90,6 +96,7 @@ func Run(ctx context.Context, c Command) Outcome {
 		o.Failure = fmt.Sprintf("%s could not be run: %v", c.Name, err)
 	}
 	o.NoAnswer = exit == nil || exit.ExitCode() < 0 || exit.ExitCode() >= 126 && exit.ExitCode() < 128+32
+	o.CutOff = limited.Err() != nil || bySignal(exit)
 	if !o.NoAnswer {
 		o.Code = exit.ExitCode()
 	}
@@ -106,6 +113,15 @@ func Run(ctx context.Context, c Command) Outcome {
 	return o
 }
 
+// bySignal reports whether a signal has ended sh, or the last program that sh ran. exit may be nil.
+func bySignal(exit *exec.ExitError) bool {
+	if exit == nil {
+		return false
+	}
+	ofChild := exit.ExitCode() > 128 && exit.ExitCode() <= 128+64
+	return exit.ExitCode() < 0 || ofChild
+}
+
 func (c Command) run(ctx context.Context) (stdout, stderr output, err error) {
 	guard, alive, err := os.Pipe()
 	if err != nil {
@@ -113,12 +129,12 @@ func (c Command) run(ctx context.Context) (stdout, stderr output, err error) {
 	}
 	defer guard.Close()
 	defer alive.Close()
-	out, err := newCapture(cmp.Or(c.StdoutLimit, outputLimit))
+	out, err := newCapture(cmp.Or(c.StdoutLimit, outputLimit), c.Output)
 	if err != nil {
 		return stdout, stderr, err
 	}
 	defer func() { stdout = out.finish() }()
-	errs, err := newCapture(outputLimit)
+	errs, err := newCapture(outputLimit, nil)
 	if err != nil {
 		return stdout, stderr, err
 	}
@@ -126,6 +142,9 @@ func (c Command) run(ctx context.Context) (stdout, stderr output, err error) {
 
 	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", guarded, c.Line}, c.Args...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = "/", out.w, errs.w, []*os.File{guard}
+	if c.Output != nil {
+		cmd.Stderr = out.w
+	}
 	cmd.Env = append([]string{"PATH=" + cmp.Or(os.Getenv("PATH"), defaultPath), "HOME=" + cmp.Or(c.User.Home, "/"), "USER=" + c.User.Name}, c.Env...)
 	end, err := child.Start(cmd, child.Bounds{Grace: grace, User: c.User.credential})
 	if err != nil {

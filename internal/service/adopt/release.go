@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/attempt"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -51,6 +52,9 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	}
 	if st.Intent != nil {
 		return nil, interruptedSwitch(s)
+	}
+	if err := attempt.CheckServiceIdle(ctx, s); err != nil {
+		return nil, err
 	}
 	return release(ctx, s, false, nil)
 }

@@ -52,5 +52,6 @@ func (m Manifest) Format() []byte {
 			optional(string(c), s.packedCommand(c))
 		}
 	}
+	formatMigrations(&text, m.Migrations)
 	return text.Bytes()
 }

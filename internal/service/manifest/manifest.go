@@ -27,7 +27,8 @@ type Manifest struct {
 	Version  string
 	Services []Service // in upgrade order; a manifest without a "services" field has one
 
-	Requires *model.Rules // nil if the package has no requirements
+	Requires   *model.Rules // nil if the package has no requirements
+	Migrations []Migration  // of all services, in the order in which they run
 }
 
 // Service is one service of a manifest, with the top-level fields inherited.
@@ -64,6 +65,8 @@ type Service struct {
 	UnitEnvironment bool `json:"unit-environment,omitempty"`
 
 	Commands map[Command]string `json:"commands"` // lines for sh -c
+
+	Migrations []Migration `json:"migrations,omitempty"` // those of the package that run with this service's files
 
 	Debs Debs `json:"-"` // only in a packed manifest
 }

@@ -16,6 +16,8 @@ const maxServices = 32
 type Source struct {
 	Manifest
 	Files map[string][]Origin // by host path
+
+	MigrationCommands []MigrationCommand
 }
 
 // Origin is one value of the files field: a file, a directory, or an archive with an optional path inside.
@@ -89,7 +91,11 @@ func (p *parser) parse(text []byte, version string) (Source, error) {
 	if m.Requires, err = readRequires(top, services); err != nil {
 		return Source{}, err
 	}
-	return Source{m, p.files}, nil
+	s := Source{Manifest: m, Files: p.files}
+	if err := p.readMigrations(&s, top); err != nil {
+		return Source{}, err
+	}
+	return s, nil
 }
 
 func (p *parser) topLevel(text []byte) (block, error) {
@@ -102,7 +108,7 @@ func (p *parser) topLevel(text []byte) (block, error) {
 			return nil, err
 		}
 	}
-	return p.block(root, "services", requiresField)
+	return p.block(root, "services", requiresField, migrationsField)
 }
 
 // known returns the names of a service's fields.
@@ -132,6 +138,8 @@ func (p *parser) block(mapping *yaml.Node, extra ...string) (block, error) {
 		switch {
 		case slices.Contains(known, f.name):
 			b[f.name] = f
+		case f.name == migrationsField:
+			return nil, f.errorf("migrations belong to the whole package: move the field to the top level")
 		case p.packed:
 			return nil, f.errorf("this version of Theseus does not know this field: build the package with `theseus package build` of this version, or upgrade Theseus first")
 		case strings.HasPrefix(f.name, "/"):

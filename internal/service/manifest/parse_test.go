@@ -66,14 +66,15 @@ func TestParseSource_Defaults(t *testing.T) {
 }
 
 func TestParseSource_Inheritance(t *testing.T) {
-	want := Source{Manifest{Name: "redis", Version: "7.0.15", Services: []Service{
+	want := Source{Manifest: Manifest{Name: "redis", Version: "7.0.15", Services: []Service{
 		{Name: "redis", Version: "7.0.15", Paths: []string{"/usr/bin/redis", "/usr/lib/redis"}, Unit: "redis-server.service", User: "redis",
 			From: ">= 6.2", Rollback: model.RollbackUntilLeader, Timeout: 90 * time.Second,
 			Commands: map[Command]string{RunningVersion: "v", Healthy: "h", Leader: "l", Backup: "a \"b\" \\\n  ü\n"}},
 		{Name: "sentinel", Version: "7.1", Paths: []string{"/usr/bin/redis-sentinel"}, User: "redis",
 			From: ">= 6.2", Rollback: model.RollbackAlways, Timeout: 90 * time.Second,
 			Commands: map[Command]string{RunningVersion: "v", Healthy: "h", Start: "up", Stop: "down"}},
-	}}, map[string][]Origin{"/usr/lib/redis": {{"a.deb", 16}, {"b.deb", 16}}, "/usr/bin/redis": {{"r", 17}}, "/usr/bin/redis-sentinel": {{"s", 25}}}}
+	}}, Files: map[string][]Origin{"/usr/lib/redis": {{"a.deb", 16}, {"b.deb", 16}},
+		"/usr/bin/redis": {{"r", 17}}, "/usr/bin/redis-sentinel": {{"s", 25}}}}
 	if diff := cmp.Diff(want, mustParse(t, several, "")); diff != "" {
 		t.Error(diff)
 	}

@@ -10,7 +10,7 @@ import (
 
 // packageOnly are the fields that have no meaning for a registered service.
 var packageOnly = []string{"version", "files", "from", "rollback", string(Backup), string(BeforeRollback), string(Finalize),
-	requiresField}
+	requiresField, migrationsField}
 
 // ParseRegistered parses the manifest of a registered service. name is the service's name according to the
 // file name. check, if not nil, validates each command. Errors name the line and the field.

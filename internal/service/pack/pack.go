@@ -73,6 +73,9 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", manifestFile, err)
 		}
+		if err := t.checkMigrations(s, source.MigrationCommands); err != nil {
+			return fmt.Errorf("%s: %w", manifestFile, err)
+		}
 		source.Services[i].Platform = t.platform
 		trees = append(trees, t)
 	}

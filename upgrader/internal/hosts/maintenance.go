@@ -94,6 +94,12 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 func (s *Service) admit(c *fsm.MaintenanceEnter, p ledger.Picture) error {
 	estate, level := p.Estate(), p.Cluster.Level
 	m := &c.Maintenance
+	for _, a := range p.ServiceData.Attempts {
+		if a.Member == m.Member {
+			return model.Problemf(model.Conflict, "the migration %s of %s runs on %s: wait for its end, "+
+				"or kill it with `theseus jobs cancel %s`", a.Name, a.Service, a.Host, a.Job)
+		}
+	}
 	for _, up := range estate.Runs {
 		soaks := up.Turn == nil && up.Phase == model.PhaseFinished
 		switch {
@@ -146,8 +152,14 @@ func (s *Service) Withdraw(ctx context.Context, name, id string) error {
 
 // GiveUp ends a host's turn or maintenance without waiting for the host. Giving up a turn fails the run. If the
 // host has neither a turn nor a maintenance, GiveUp drops the unprepare commands that keep failing on it.
+// It also takes the host's attempts at migrations as gone.
 func (s *Service) GiveUp(ctx context.Context, name, by string) error {
-	_, m, err := s.lookAt(name)
+	p, m, err := s.lookAt(name)
+	for _, a := range p.ServiceData.Attempts {
+		if err != nil && a.Host == name { // a removal does not show that the host is off
+			m, err = model.Member{ID: a.Member, Name: a.Host}, nil
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	}
 	all.Wait()
 	found = append(slices.Concat(each...), a.unmet(ctx, p.Members, &up, o)...)
+	found = append(found, migrationFindings(p, &up)...)
 	return slices.Compact(found)
 }
 

@@ -125,6 +125,16 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 			keep = append(keep, prep.Image)
 		}
 	}
+	for _, owed := range p.ServiceData.Owed {
+		if owed.Service == s.Name {
+			keep = append(keep, owed.Image)
+		}
+	}
+	for _, attempt := range p.ServiceData.Attempts {
+		if attempt.Service == s.Name {
+			keep = append(keep, attempt.Image)
+		}
+	}
 	upgrades := slices.Clone(p.Parked)
 	for _, up := range p.Runs() {
 		upgrades = append(upgrades, *up)

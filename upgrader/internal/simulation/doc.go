@@ -9,6 +9,9 @@
 // A seed draws the cluster, bad versions, faults and the operator's requests. The tests TestStress add stale reads,
 // failing migrations and large clusters, for upgrades of theseusd only.
 //
+// The tests TestMigrations play stories of a service's migrations. Their judge, in migration_judge_test.go, requires
+// that two attempts never overlap, and that each phase runs at its time, once for each cluster.
+//
 // # Recorded decisions
 //
 // testdata has a digest for each seed, and a few whole traces. They hold no message text, so a refactoring or a rewording

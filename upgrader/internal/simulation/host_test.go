@@ -118,6 +118,7 @@ func (h fakeHost) Switch(ctx context.Context, service, image string) (host.Resul
 	err := h.with(ctx, service, func(in *instance) {
 		h.w.note(h.m.id, "host switch", image)
 		h.w.checkSwitch(in, image)
+		h.w.checkExpanded(in, image)
 		in.intent = image
 		in.switches++
 	})

@@ -15,7 +15,7 @@ import (
 
 // This file models jobs.Runner, because the real one needs a store on disk.
 
-// attempt is a leader's attempt at a rolling restart.
+// attempt is a leader's attempt at a rolling restart, or at the job of a service's migration.
 type attempt struct {
 	*process
 	job    model.Job
@@ -26,6 +26,11 @@ type attempt struct {
 func (p *process) runJobs() {
 	all, _ := p.Jobs()
 	i := slices.IndexFunc(all, func(j model.Job) bool { return restart.Active(&j) })
+	for k, j := range all { // the real runner lets no service's migration wait for an earlier job
+		if j.OfService() != nil && restart.Active(&j) && j.Number > all[i].Number {
+			i = k
+		}
+	}
 	leads := i >= 0 && p.Leading()
 	if a := p.attempt; a != nil && (!leads || all[i].ID != a.job.ID || all[i].Epoch != a.job.Epoch || all[i].State != model.JobRunning) {
 		a.cancel()
@@ -35,11 +40,13 @@ func (p *process) runJobs() {
 		return
 	}
 	j := all[i]
-	if j.Migration != nil && j.State == model.JobRunning && j.Boot == p.self.Boot {
+	modelled := j.Migration != nil && j.OfService() == nil
+	if modelled && j.State == model.JobRunning && j.Boot == p.self.Boot {
 		_ = p.propose(fsm.OpJobEnd, fsm.JobEnd{ID: j.ID, Epoch: j.Epoch, To: model.JobDone}) // the next pass tries again
 		return
 	}
-	if p.propose(fsm.OpJobTake, fsm.JobTake{ID: j.ID, Epoch: j.Epoch, Runner: p.m.id, Boot: p.self.Boot}) != nil || j.Migration != nil {
+	take := fsm.JobTake{ID: j.ID, Epoch: j.Epoch, Runner: p.m.id, Boot: p.self.Boot}
+	if p.propose(fsm.OpJobTake, take) != nil || modelled {
 		return
 	}
 	all, _ = p.Jobs()
@@ -53,15 +60,27 @@ func (a *attempt) run(ctx context.Context) {
 		return
 	}
 	end := fsm.JobEnd{ID: a.job.ID, Epoch: a.job.Epoch, To: model.JobDone}
-	switch err := a.restarter.Run(ctx, a); {
+	var final interface{ Final() bool }
+	switch err := a.act(ctx); {
 	case ctx.Err() != nil, errors.Is(err, jobs.ErrStale):
 		return
 	case errors.Is(err, jobs.ErrAgain):
 		end.To = model.JobWaiting
 	case err != nil:
 		end.To, end.Error = model.JobFailed, err.Error()
+		last := a.job.Failures+1 >= model.JobTries || errors.As(err, &final) && final.Final()
+		if a.job.OfService() != nil && !last {
+			end.To = model.JobWaiting
+		}
 	}
 	_ = a.propose(fsm.OpJobEnd, end) // if this fails, the next leader takes the job
+}
+
+func (a *attempt) act(ctx context.Context) error {
+	if a.job.OfService() != nil {
+		return a.migrator.Migrate(ctx, a.job)
+	}
+	return a.restarter.Run(ctx, a)
 }
 
 func (a *attempt) Job() model.Job   { return a.job }

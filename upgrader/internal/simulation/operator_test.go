@@ -78,7 +78,8 @@ func (o *operator) stage(k kind) bool {
 		}
 	} else {
 		builds := o.builds(o.number)
-		up.Archive = model.Archive{Digest: id, Version: builds[0].Version, Service: builds[0].Name, Services: builds}
+		up.Archive = model.Archive{Digest: id, Version: builds[0].Version, Service: builds[0].Name, Services: builds,
+			Migrations: o.current.migrations}
 		up.Members = rollout.ServiceRows(up.Archive, o.Members, nil, nil, now)
 		up.From = pass.Lowest(up.Members)
 		o.flaws[builds[len(builds)-1].Image] = o.current.flaw

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
+	servicework "github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -33,6 +34,7 @@ type process struct {
 	driver    *drive.Driver
 	agent     *agent.Agent
 	restarter *restart.Restarter
+	migrator  *servicework.Migrator
 	rig.Handlers
 
 	// Used only by the main loop.
@@ -69,6 +71,7 @@ func (w *world) boot(m *member) {
 		System: system, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
 		PackageSources: p.packageSources, PackageStamp: p.packageStamp,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
+	p.migrator = servicework.NewMigrator(p.agent.Services.Config, fakeHost{p})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
 		InContact: func(id string) bool { return p.processOf(id) != nil }, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
@@ -94,6 +97,9 @@ func (w *world) boot(m *member) {
 			_ = p.agent.WatchHost(p.ctx) // likewise
 		}
 	}()
+	if w.databases != nil {
+		time.AfterFunc(shift+tick/8, func() { _ = p.migrator.Run(p.ctx) }) // likewise
+	}
 	if w.archive != nil {
 		time.AfterFunc(shift+tick/8, p.runSchedule)
 	}

@@ -35,6 +35,8 @@ type world struct {
 	budget int
 	runIDs []string
 
+	dataWorld
+
 	// Only a year has these.
 	archive map[string][]*release // by binary
 	judge   *judge

@@ -111,6 +111,9 @@ func giveUpCommand(a *cli.App) *cobra.Command {
 If it was the host's turn in a patch or a reboot, that run fails. While the host is down, further runs and
 maintenances need --exclude NAME, and every quorum must tolerate a second member being down.
 
-If the host has no turn and no maintenance, this drops an unprepare command that keeps failing there.`
+If the host runs a service's migration, this is your word that the host is off. The migration's job then
+waits for you.
+
+If the host has none of these, this drops an unprepare command that keeps failing there.`
 	return c
 }

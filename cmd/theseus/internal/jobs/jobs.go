@@ -44,7 +44,8 @@ func logCommand(a *cli.App) *cobra.Command {
 
 func runCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("run ACTION", "Run an action, or retry one that has used up its attempts", 1, 1, nil)
-	c.Long = c.Short + ".\n\nA job that failed is resumed from its last checkpoint; otherwise a new job is made."
+	c.Long = c.Short + ".\n\nA job that failed is resumed from its last checkpoint; otherwise a new job is made." +
+		"\nA service's migration has no checkpoints, and begins with its check."
 	follow := c.Flags().BoolP("follow", "f", false, "print its log until it ends or waits for an operator")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {

@@ -239,6 +239,8 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	if r.NoReturn != "" {
 		table.Row(w, "point of no return", table.Seconds(r.NoReturn))
 	}
+	table.Optional(w, "migrations done", strings.Join(r.Migrated, ", "))
+	table.Optional(w, "migrations left", strings.Join(r.Unmigrated, ", "))
 	table.Optional(w, "archive", r.Archive)
 	table.Said(w, "untried on first hosts", table.First(w, r.Untried, NotesShown)...)
 	table.Said(w, "superseded", table.First(w, r.Superseded, NotesShown)...)

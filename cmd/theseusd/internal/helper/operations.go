@@ -25,6 +25,9 @@ func (s Server) answer(ctx context.Context, q rootcall.Request, c *call) rootcal
 	readOnly := []rootcall.Operation{rootcall.OpProbe, rootcall.OpDrift, rootcall.OpInspect, rootcall.OpLog, rootcall.OpStatus,
 		rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition, rootcall.OpLinks, rootcall.OpClients, rootcall.OpIdentify, rootcall.OpNote}
 	uneventful := q.Operation == rootcall.OpPatch && !a.Progress.Done || q.Operation == rootcall.OpRefresh && !a.Learnt
+	if q.Operation == rootcall.OpAttempt {
+		uneventful = !q.Attempt.Start && !a.Attempt.Gone
+	}
 	if !slices.Contains(readOnly, q.Operation) && (!uneventful || err != nil) {
 		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
 	}

@@ -295,7 +295,8 @@ func (t *Task) AwaitUnprepared(ctx context.Context) error {
 		others := p.Estate()
 		others.Runs = p.For(t.Upgrade).Others
 		owed := func(prep model.Preparation) bool {
-			return !prep.Stuck() && !fsm.PreparationNeeded(prep, others, p.Cluster.Level)
+			needed := fsm.PreparationNeeded(prep, others, p.Cluster.Level) || fsm.KeepsPrepared(t.Upgrade, prep.Service)
+			return !prep.Stuck() && !needed
 		}
 		if slices.ContainsFunc(p.Preparations, owed) {
 			err = step.Failure("it has not ended")

@@ -1,0 +1,90 @@
+package attempt
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+func TestMigrate_Outcomes(t *testing.T) {
+	const done = `test -e "$DIR/done"`
+	for name, c := range map[string]struct {
+		m    manifest.Migration
+		want string // the commands that ran, and the result
+	}{
+		"no check":        {manifest.Migration{Run: "true"}, "run done"},
+		"nothing to do":   {manifest.Migration{Run: "true", Check: "true"}, "check skipped"},
+		"work to do":      {manifest.Migration{Run: `touch "$DIR/done"`, Check: done}, "check run check done"},
+		"work is left":    {manifest.Migration{Run: "true", Check: done}, "check run check retry"},
+		"an error":        {manifest.Migration{Run: "exit 3"}, "run retry"},
+		"no such check":   {manifest.Migration{Run: "true", Check: `"$DIR/none"`}, "check halt"},
+		"a signal":        {manifest.Migration{Run: "kill -9 $$"}, "run halt"},
+		"a killed client": {manifest.Migration{Run: `sh -c 'kill -9 $$' && true`}, "run halt"},
+		"the deadline":    {manifest.Migration{Run: "sleep 600", Deadline: time.Millisecond}, "run halt"},
+	} {
+		var got []string
+		env := shell.Env{"DIR=" + t.TempDir()}
+		skipped, failure := migrate(c.m, 5*time.Minute, func(name, line string, limit time.Duration) shell.Outcome {
+			got = append(got, name)
+			return shell.Run(t.Context(), shell.Command{Name: name, Line: line, Timeout: limit, Env: env})
+		})
+		switch {
+		case skipped:
+			got = append(got, "skipped")
+		case failure == nil:
+			got = append(got, "done")
+		case failure.Retry:
+			got = append(got, "retry")
+		default:
+			got = append(got, "halt")
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q (%+v), want %s", name, got, failure, c.want)
+		}
+	}
+}
+
+func TestOutput_TextAndProgress(t *testing.T) {
+	o := newOutput([]string{"first-half\nsecond-half", "hunter22"})
+	padding := strings.Repeat(". ", lineLimit/2-2)
+	for _, part := range []string{"\x1b[31mred\x1b[0m \x00\xff\r\nhun", "ter22 second-half\n",
+		padding + "hunter22 and more\n",
+		"progress 1 10\rprogress 7 10\nprogress -1 x\nprogress 1 99999999999999999"} {
+		o.Write([]byte(part))
+	}
+	o.endLine()
+	s := o.state()
+	if want := []string{"red ??", "*** ***", padding + "***"}; !slices.Equal(s.Lines[:3], want) {
+		t.Errorf("got %q, want %q", s.Lines[:3], want)
+	}
+	if s.Done != 7 || s.Total != 10 || s.Count != 7 {
+		t.Errorf("got %d of %d in %d lines", s.Done, s.Total, s.Count)
+	}
+	if rest := since(s, 6).Lines; len(rest) != 1 {
+		t.Errorf("after six lines: %q", rest)
+	}
+}
+
+func TestOutput_Bounded(t *testing.T) {
+	o := newOutput(nil)
+	noise := bytes.Repeat([]byte{0xfe, 'x'}, 32<<10)
+	for i := range 2000 {
+		o.Write(noise)
+		fmt.Fprintf(o, "\nline %d\n", i)
+	}
+	s := since(o.state(), 0)
+	text := strings.Join(s.Lines, "\n")
+	if len(text) > stateLimit+2*lineLimit || !utf8.ValidString(text) {
+		t.Errorf("the state has %d bytes; valid UTF-8: %t", len(text), utf8.ValidString(text))
+	}
+	if !strings.HasSuffix(s.Lines[0], "lines of output are left out)") || !strings.HasSuffix(text, "line 1999") {
+		t.Errorf("the lines go from %q to %q", s.Lines[0], s.Lines[len(s.Lines)-1])
+	}
+}

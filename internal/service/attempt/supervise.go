@@ -1,0 +1,150 @@
+package attempt
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/service/instance"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/model"
+)
+
+// tendEvery is how often the supervisor publishes its state, and looks for a request to stop.
+const tendEvery = 250 * time.Millisecond
+
+// Supervise runs the commands of a recorded attempt, and writes its result. The end of ctx kills them.
+func Supervise(ctx context.Context, root, service, id string) error {
+	p := place{records.Service{Root: disk.AbsoluteRoot(root), Name: service}}
+	o, err := p.claim(ctx, id)
+	if err != nil {
+		return err
+	}
+	if o.Unit == "" {
+		syscall.CloseOnExec(aliveDescriptor)
+	}
+	result, err := p.supervise(ctx, o)
+	if err != nil {
+		result = ended("it could not be started: " + err.Error())
+	}
+	return disk.WriteJSON(p.file(resultFile), result)
+}
+
+// claim returns the order, unless the attempt has begun before or was reported gone.
+func (p place) claim(ctx context.Context, id string) (order, error) {
+	unlock, err := p.lock(ctx)
+	if err != nil {
+		return order{}, err
+	}
+	defer unlock()
+	o, err := disk.ReadJSON[order](p.file(orderFile))
+	if err != nil {
+		return o, err
+	}
+	if o.ID != id || disk.Exists(p.file(begunFile)) || disk.Exists(p.file(resultFile)) {
+		return o, fmt.Errorf("the attempt %s is over, and does not run again: use `theseus jobs run`", id)
+	}
+	return o, durable.WriteBytes(p.file(begunFile), 0o600, nil)
+}
+
+func (p place) supervise(ctx context.Context, o order) (host.AttemptState, error) {
+	m, tree, err := p.migration(o)
+	if err != nil {
+		return host.AttemptState{}, err
+	}
+	adoption, err := p.ReadFinished()
+	if err != nil {
+		return host.AttemptState{}, err
+	}
+	runner, err := instance.NewRunner(p.Service, adoption.RunAs, o.Member)
+	if err != nil {
+		return host.AttemptState{}, err
+	}
+	stream, err := runner.Stream(ctx, tree.Manifest)
+	if err != nil {
+		return host.AttemptState{}, err
+	}
+	out := newOutput(stream.Secrets())
+	ctx, cancel := context.WithCancel(ctx)
+	var tending sync.WaitGroup
+	tending.Go(func() { p.tend(ctx, out, cancel) })
+	skipped, failure := migrate(m, tree.Manifest.Timeout, func(name, line string, limit time.Duration) shell.Outcome {
+		defer out.endLine()
+		return stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Output: out,
+			Env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}})
+	})
+	cancel()
+	tending.Wait()
+	s := out.state()
+	s.Gone, s.Skipped, s.Failure = true, skipped, failure
+	return s, nil
+}
+
+// tend publishes the output until ctx ends, and calls stop when an operator asks for that.
+func (p place) tend(ctx context.Context, out *output, stop func()) {
+	for published := int64(0); sleep.For(ctx, tendEvery); {
+		if disk.Exists(p.file(stopFile)) {
+			stop()
+		}
+		if out.lineCount() == published {
+			continue
+		}
+		// A full disk must not end the migration. The next pass tries again.
+		if s := out.state(); p.publish(s) == nil {
+			published = s.Count
+		}
+	}
+}
+
+func (p place) publish(s host.AttemptState) error {
+	raw, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	next := p.file(stateFile + ".new")
+	if err := os.WriteFile(next, raw, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(next, p.file(stateFile))
+}
+
+// execute runs one command of a migration.
+type execute func(name, line string, limit time.Duration) shell.Outcome
+
+// migrate runs a migration between its two checks. checkLimit limits each check.
+func migrate(m manifest.Migration, checkLimit time.Duration, do execute) (skipped bool, _ *model.AttemptFailure) {
+	if m.Check != "" {
+		before := do("check", m.Check, checkLimit)
+		if before.Failure == "" {
+			return true, nil
+		}
+		if !answered(before) {
+			return false, &model.AttemptFailure{Reason: "it was not run, because " + before.Failure}
+		}
+	}
+	ran := do("run", m.Run, cmp.Or(m.Deadline, model.DefaultMigrationDeadline))
+	if ran.Failure != "" {
+		return false, &model.AttemptFailure{Reason: ran.Failure, Retry: !ran.CutOff}
+	}
+	if m.Check == "" {
+		return false, nil
+	}
+	after := do("check", m.Check, checkLimit)
+	if after.Failure != "" {
+		return false, &model.AttemptFailure{Reason: "run succeeded, but then " + after.Failure, Retry: answered(after)}
+	}
+	return false, nil
+}
+
+func answered(o shell.Outcome) bool { return !o.NoAnswer && !o.CutOff }

@@ -1,0 +1,69 @@
+package manifest
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+const twoServices = `name: shop
+version: 2.0.0
+running-version: v
+healthy: h
+services:
+  - {name: worker, unit: worker, files: {/opt/worker: w}, rollback: never}
+  - {name: web, unit: web, files: {/opt/shop: s}}
+migrations:
+`
+
+func TestMigrations_OrderOwnerAndPackedForm(t *testing.T) {
+	s, err := ParseSource([]byte(twoServices+`  - {name: drop, phase: contract, run: psql -c x}
+  - {name: fill, phase: migrate, run: /opt/shop/manage fill, deadline: 96h}
+  - {name: add, phase: expand, run: "\"$THESEUS_NEW/opt/shop/manage\" migrate", check: /opt/worker/done}
+`), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []Migration{
+		{Name: "add", Phase: model.Expand, Run: `"$THESEUS_NEW/opt/shop/manage" migrate`, Check: "/opt/worker/done",
+			Service: "web"},
+		{Name: "fill", Phase: model.Migrate, Run: "/opt/shop/manage fill", Deadline: 96 * time.Hour, Service: "web"},
+		{Name: "drop", Phase: model.Contract, Run: "psql -c x", Service: "worker"},
+	}
+	if !reflect.DeepEqual(s.Migrations, want) || !reflect.DeepEqual(s.Services[1].Migrations, want[:2]) {
+		t.Errorf("got %+v", s.Manifest)
+	}
+	worker, web := s.Services[0], s.Services[1]
+	if worker.Rollback != model.RollbackNever || web.Rollback != model.RollbackAlways {
+		t.Errorf("the rollback rules are %q and %q", worker.Rollback, web.Rollback)
+	}
+	if packed, err := Parse(s.Format()); err != nil || !reflect.DeepEqual(packed, s.Manifest) {
+		t.Errorf("the packed form reads as %+v, %v", packed, err)
+	}
+}
+
+func TestMigrations_Refusals(t *testing.T) {
+	const good = "  - {name: a, phase: expand, run: x}\n"
+	for item, want := range map[string]string{
+		"{name: b, phase: later, run: x}":                    `line 10, field "phase": "later" is not a phase`,
+		"{name: b, phase: task, run: x}":                     `line 10, field "phase": "task" is not a phase`,
+		"{name: b, phase: offline, run: x}":                  `line 10, field "phase": this version of Theseus does not`,
+		"{name: b, phase: migrate, run: x, undo: y}":         `line 10, field "undo": only the phase offline has undo`,
+		"{name: a, phase: migrate, run: x}":                  `line 10, field "name": two migrations are called a`,
+		"{name: verify, phase: migrate, run: x}":             `line 10, field "name": verify is the name of a job`,
+		"{name: ../b, phase: migrate, run: x}":               `line 10, field "name": "../b" is not`,
+		"{name: b, phase: migrate}":                          `line 10, field "run": it is missing`,
+		"{name: b, phase: migrate, run: x, deadline: -1s}":   `line 10, field "deadline": "-1s" is not a duration`,
+		"{name: b, phase: migrate, run: x, stall: 1m}":       `line 10, field "stall": a migration has no such field`,
+		"{name: b, phase: migrate, run: $THESEUS_NEW/bin/x}": `line 10, field "run": /bin/x is not among the files`,
+		"b": `line 10, field "migrations": expected the fields of a migration`,
+	} {
+		_, err := ParseSource([]byte(twoServices+good+"  - "+item), "")
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", item, err, want)
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/service/dataplan"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// pathAttempt asks a member why it cannot tell the state of an attempt. The answer is "" if it can.
+const pathAttempt = "/service/attempt"
+
+// Migrator runs the migrations of services. The leader's job records which host makes an attempt, and that host
+// starts it and reports on it. So neither needs the other to stay up.
+type Migrator struct {
+	*local.Config
+	attempts host.Attempts
+
+	mu       sync.Mutex
+	troubles map[string]string // by attempt, the last error from the host
+}
+
+// NewMigrator returns a Migrator that answers other members. Call Run too.
+func NewMigrator(c *local.Config, attempts host.Attempts) *Migrator {
+	m := &Migrator{Config: c, attempts: attempts, troubles: map[string]string{}}
+	local.Handle(c.Cluster, pathAttempt, m.answerAttempt)
+	return m
+}
+
+func (m *Migrator) answerAttempt(_ context.Context, id string) (string, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.troubles[id], nil
+}
+
+func (m *Migrator) noteTrouble(id string, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.troubles, id)
+	if err != nil {
+		m.troubles[id] = ledger.Brief(err)
+	}
+}
+
+// Run carries out the attempts that the records give to this host, until ctx ends. They go on after that.
+func (m *Migrator) Run(ctx context.Context) error {
+	return jobs.Poll(ctx, m.Poll, m.Log, "follow the migration of a service", m.tend)
+}
+
+func (m *Migrator) tend(ctx context.Context) error {
+	d, err := fsm.Read(m.Records, (*fsm.View).ServiceData)
+	for _, a := range d.Attempts {
+		if a.Member == m.Self.ID {
+			failure := m.advance(ctx, a)
+			m.noteTrouble(a.ID, failure)
+			err = errors.Join(err, failure)
+		}
+	}
+	return err
+}
+
+// advance starts or observes an attempt, and reports any news.
+func (m *Migrator) advance(ctx context.Context, a model.Attempt) error {
+	if !a.Started { // old records may show an attempt that was given up
+		current, err := m.Confirm(ctx, func(p ledger.Picture) bool { return slices.Contains(p.ServiceData.Attempts, a) })
+		if err != nil || !current {
+			return err
+		}
+	}
+	order := host.AttemptOrder{ID: a.ID, Migration: a.Name, Start: !a.Started, Stop: a.Stop != "", After: a.Lines}
+	s, err := m.attempts.Advance(ctx, a.Service, a.Image, order)
+	if err != nil {
+		return fmt.Errorf("ask for the attempt at %s: %w", a.Name, err)
+	}
+	if a.Started && !s.Gone && s.Count <= a.Lines {
+		return nil
+	}
+	report := fsm.AttemptReport{ID: a.ID, Member: m.Self.ID, After: a.Lines, Count: max(s.Count, a.Lines),
+		Lines: s.Lines, Done: s.Done, Total: s.Total, Gone: s.Gone}
+	if s.Gone {
+		report.Note = m.endText(a, s)
+	}
+	if s.Gone && s.Failure != nil {
+		reason := "on " + m.Self.Name + ", " + s.Failure.Reason
+		report.Failure = &model.AttemptFailure{Reason: reason, Retry: s.Failure.Retry}
+	}
+	return ledger.IgnoreConflict(m.Ledger().Propose(ctx, fsm.OpAttemptReport, report))
+}
+
+func (m *Migrator) endText(a model.Attempt, s host.AttemptState) string {
+	data := dataplan.Place(a.Service, a.Cluster)
+	switch {
+	case s.Failure != nil:
+		return fmt.Sprintf("failed on %s: %s", m.Self.Name, s.Failure.Reason)
+	case s.Skipped:
+		return fmt.Sprintf("skipped on %s: its check found nothing to do for %s", m.Self.Name, data)
+	}
+	return fmt.Sprintf("%s has migrated %s", m.Self.Name, data)
+}

@@ -1,0 +1,75 @@
+package migrate
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/service/dataplan"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// carriedByService is Carried for the migrations of services. It takes the upgrade on record if that has begun, and
+// otherwise the newest earlier one whose version the hosts still run.
+func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigrate, known bool, err error) {
+	has := func(up *model.Upgrade) bool { return up.OfServices() && up.Archive.Migration(name) != nil }
+	if up := p.Upgrade; has(up) && up.Runs > 0 {
+		c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members, Owed: p.ServiceData.Owed}, name)
+		if !due {
+			return c, true, refuseEarly(up, name)
+		}
+		if c.Service == nil {
+			return c, true, refuseMixed(name)
+		}
+		c.Again = true
+		return c, true, nil
+	}
+	past, err := fsm.Read(r.Records, (*fsm.View).History)
+	if err != nil {
+		return c, false, err
+	}
+	for _, up := range past {
+		if !has(&up) {
+			continue
+		}
+		known = true
+		if c, ok := repeatPast(p, &up, *up.Archive.Migration(name)); ok {
+			return c, true, nil
+		}
+	}
+	switch {
+	case known:
+		return c, true, refuseMixed(name)
+	case has(p.Upgrade):
+		return c, true, refuseEarly(p.Upgrade, name)
+	}
+	return c, false, nil
+}
+
+// repeatPast returns the command that runs a migration of an unstaged upgrade, in the clusters that have its version
+// on every host.
+func repeatPast(p ledger.Picture, up *model.Upgrade, m model.Migration) (c fsm.JobMigrate, ok bool) {
+	job, _ := dataplan.Job(up, m, p.Members, p.ServiceData.Owed)
+	if job == nil {
+		return c, false
+	}
+	job.Clusters = slices.DeleteFunc(job.Clusters, func(t model.MigrationTarget) bool {
+		return len(dataplan.Lagging(*job, t.Cluster, p.Members)) > 0
+	})
+	c = fsm.JobMigrate{Upgrade: up.ID, Action: m.Name, Phase: m.Phase, Service: job, Past: true}
+	return c, len(job.Clusters) > 0
+}
+
+func refuseEarly(up *model.Upgrade, name string) error {
+	return model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: "+
+		"`theseus system upgrade progress` shows the progress",
+		name, up.Archive.Title(), report.Ripeness(up.Archive.Migration(name).Phase))
+}
+
+func refuseMixed(name string) error {
+	return model.Problemf(model.Conflict, "%s cannot run now, because a host of its cluster has another version, or "+
+		"an earlier migration is unfinished: see `theseus status`, "+
+		"and upgrade every host with a package that declares it", name)
+}
