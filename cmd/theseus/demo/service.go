@@ -26,6 +26,14 @@ The first host is reverted, and the others are not touched. Then unstage this pa
 `
 	goodServiceNotes = `A version of the example service that works.
 Each host is drained, switched and watched in turn, and the leader of kv hands over first.
+Then a migration adds a catalog of products, while the service serves.
+`
+	// serviceMigration is added to the manifest of the example service.
+	serviceMigration = `migrations:
+  - name: catalog
+    phase: migrate
+    run: exec "$THESEUS_NEW/opt/kv/kv" add-catalog
+    check: exec "$THESEUS_NEW/opt/kv/kv" has-catalog
 `
 )
 
@@ -47,7 +55,8 @@ func packService(ctx context.Context, dir string, r release) (packages []string,
 		source, file := filepath.Join(dir, "kv-"+p.name), filepath.Join(dir, fmt.Sprintf("kv-%s-%s.zip", p.name, p.version))
 		err := installService(filepath.Join(source, "dist"), r.daemon, p.version+" "+p.fault)
 		if err == nil {
-			options := pack.Options{Text: kvfile.Manifest, Key: r.signer, Version: p.version, Notes: []byte(p.notes)}
+			text := fmt.Appendf(nil, "%s\n%s", kvfile.Manifest, serviceMigration)
+			options := pack.Options{Text: text, Key: r.signer, Version: p.version, Notes: []byte(p.notes)}
 			err = pack.BuildFile(ctx, file, filepath.Join(source, "kv.yaml"), options)
 		}
 		if err := errors.Join(err, os.RemoveAll(source)); err != nil {

@@ -18,6 +18,7 @@ const usage = `usage: kv COMMAND
   put KEY VALUE, get KEY
   start, stop            ask the supervisor
   running-version, healthy, leader, hand-over, safe-to-stop, drain, undrain, check, backup FILE
+  add-catalog            a migration, whose check is has-catalog
 
 KV_ADDRESS is this instance's HOST:PORT, and KV_PEERS lists those of all instances, with commas.
 KV_DATA is the data directory (default: $THESEUS_ROOT/var/lib/kv)`
@@ -68,6 +69,8 @@ func run(args []string) error {
 		"drain":           {0, config.drain},
 		"undrain":         {0, config.undrain},
 		"check":           {0, config.check},
+		"add-catalog":     {0, config.addCatalog},
+		"has-catalog":     {0, config.hasCatalog},
 		"backup":          {1, func(c config) error { return c.backup(args[1]) }},
 	}
 	if len(args) == 0 || commands[args[0]].run == nil || commands[args[0]].arguments != len(args)-1 {
