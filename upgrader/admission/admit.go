@@ -142,8 +142,9 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
 	}
 	if a.Rules != nil && len(a.Rules.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
-		return model.Problemf(model.Refused, "the package of %s uses \"requires.migrations\", which this cluster's protocol level %d does not support: "+
-			"build the package without it, or first complete an upgrade of theseusd to this release", a.Version, p.Cluster.Level)
+		return model.Problemf(model.Refused, "the package of %s uses \"requires.migrations\", which this "+
+			"cluster's protocol level %d does not support: build the package without it, "+
+			"or first complete an upgrade of theseusd to this release", a.Version, p.Cluster.Level)
 	}
 	for _, m := range a.Migrations {
 		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {

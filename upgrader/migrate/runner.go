@@ -159,7 +159,8 @@ func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) 
 	}
 	c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members}, name)
 	if !due && rollout.OnlyMigrates(up) {
-		return c, true, model.Problemf(model.Conflict, "%s is not due: %s; %s", name, report.MissedMigrationsText(up), report.MissedMigrationsRemedy(up))
+		return c, true, model.Problemf(model.Conflict, "%s is not due: %s; %s",
+			name, report.MissedMigrationsText(up), report.MissedMigrationsRemedy(up))
 	}
 	if !due {
 		return c, true, model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: `theseus system upgrade progress` shows the progress",

@@ -91,7 +91,8 @@ func planHops(p ledger.Picture, to string, known []policy.Release) (model.Plan, 
 	}
 	for _, h := range way.Hops {
 		backup := backedUp(h.Rule) || migrates(p, h) != ""
-		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, h), Known: h.Source, Backup: backup})
+		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, h),
+			Known: h.Source, Backup: backup})
 	}
 	plan.Warn = way.Warn
 	plan.First = prerequisites(p, plan)

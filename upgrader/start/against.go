@@ -38,7 +38,8 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		what, remedy := report.Absent(p)
 		return o.Options, []model.Finding{preflight.Hard(preflight.Staged, what, remedy)}
 	case rollout.OnlyMigrates(up):
-		return o.Options, []model.Finding{preflight.Hard(preflight.Version, report.MissedMigrationsText(up), report.MissedMigrationsRemedy(up))}
+		what, remedy := report.MissedMigrationsText(up), report.MissedMigrationsRemedy(up)
+		return o.Options, []model.Finding{preflight.Hard(preflight.Version, what, remedy)}
 	case up.Phase == model.PhaseFinished && kind.Of(up).TakesHost:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished",
 			"stage a package, or start another run with `theseus host "+kind.Noun(up)+"`")}

@@ -185,7 +185,8 @@ func refuseSkippedStops(ctx context.Context, api *client.Client, in *archive.Fil
 	if err != nil || hops.Barrier(stops, in.Item.Version) == "" {
 		return err
 	}
-	refusal := model.Problemf(model.Refused, "%s → %s would skip a required stop: %s; nothing was staged", at.Theseus, in.Item.Version, stops[0])
+	refusal := model.Problemf(model.Refused, "%s → %s would skip a required stop: %s; nothing was staged",
+		at.Theseus, in.Item.Version, stops[0])
 	return &needsHopsError{refusal, *in.Item}
 }
 

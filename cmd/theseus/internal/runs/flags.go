@@ -33,7 +33,9 @@ func Flags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
 	f.IntVar(&o.HoldAfter, "hold-after", 0, "pause after this number of members")
 	f.BoolVar(&o.Hold, "hold", false, "do not complete automatically; a rollback stays possible until you run complete")
 	f.BoolVar(&o.NoBackup, "no-backup", false, "skip the automatic backup before a minor or major upgrade, or a migration")
-	f.Var(cli.OneOf(&o.Mode, model.ModeComplete, model.ModeBackground), "mode", "how to migrate data: complete (during the upgrade, refusing other writes) or background (while the cluster serves; you must run complete at the end)")
+	f.Var(cli.OneOf(&o.Mode, model.ModeComplete, model.ModeBackground), "mode",
+		"how to migrate data: complete (during the upgrade; Theseus's own data takes no other writes meanwhile) "+
+			"or background (while the cluster serves; you must run complete at the end)")
 	f.Int64Var(&o.Throttle, "throttle", 0, "maximum items per second for migrations (0: no limit)")
 	f.BoolVar(&o.Force, "force", false, "retry a build that failed before")
 	helptext.FlagGroup(f, "for each member", "deadline", "probation", "on", "exclude", "await", "hold-after",
