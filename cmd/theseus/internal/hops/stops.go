@@ -50,12 +50,21 @@ func Stops(ctx context.Context, in *catalog.Catalog, from, to string) ([]Stop, e
 			continue // this package can only spare a stop
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the migrations of %s: %w", it.Reference(), err)
+			return nil, unreadable(it, err)
 		}
 		releases = append(releases, facts)
 		unstable[it.Version] = between && it.Channel != catalog.Stable
 	}
 	return stopsAmong(withoutReplaced(releases, unstable), from), nil
+}
+
+// unreadable returns the error for a package whose manifest cannot be read. It keeps the kind of err.
+func unreadable(it catalog.Item, err error) error {
+	const format = "nothing was changed, because the migrations of %s cannot be read: %w"
+	if kind := model.KindOf(err); kind != "" {
+		return model.Problemf(kind, format, it.Reference(), err)
+	}
+	return fmt.Errorf(format, it.Reference(), err)
 }
 
 // withoutReplaced returns the releases without the unstable ones whose migrations a stable release repeats.
