@@ -193,7 +193,10 @@ func TestMigration_EndedByRollback(t *testing.T) {
 	a, err := c.Do(ctx, m, lab.Request{Method: "DELETE", Path: lab.StagePath})
 	answered(t, a, err, http.StatusOK)
 	check(t, c.Staged(ctx, m, migrating(t, v110, undoes)))
-	check(t, c.Run(ctx, m, `{"probation":"0s","mode":"background","throttle":`+fast+`}`))
+	if err := c.Run(ctx, m, quick); err == nil || !strings.Contains(err.Error(), name+" of 1.1.0 is unfinished") {
+		t.Fatalf("the start of a package without the half-done migration: %v", err)
+	}
+	check(t, c.Run(ctx, m, `{"probation":"0s","mode":"background","ignore":["migrations"],"throttle":`+fast+`}`))
 	awaitMigration(t, c, m, undoes, "some items to be moved again", func(j model.Job) bool { return j.Done >= allItems/10 })
 	asked(t, c, m, rollbackPath)
 	back = until(t, c, m, "all to be rolled back again", func(s lab.Status) bool { return s.Status == "failed" })
