@@ -59,8 +59,9 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 	if p.Staging != nil {
 		all = append(all, p.Staging.Archive)
 	}
-	if p.Upgrade != nil && !pass.MissesHosts(p.Upgrade, p.Members) { // skip a package that some hosts have missed, because it must be uploaded and staged again
-		all = append(all, p.Upgrade.Archive)
+	// A package must be uploaded again if it is about to be deleted, or if some hosts have missed it.
+	if up := p.Upgrade; up != nil && !up.Stop && !pass.MissesHosts(up, p.Members) {
+		all = append(all, up.Archive)
 	}
 	return all
 }

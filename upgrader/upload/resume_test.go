@@ -31,3 +31,13 @@ func TestStage_OverLimitLeavesNothing(t *testing.T) {
 		t.Errorf("error = %v, partials = %+v", err, left)
 	}
 }
+
+// The package of a stopped upgrade is about to be deleted, so a client that stages it again must send all of it.
+func TestArchivesOf_StoppedUpgrade(t *testing.T) {
+	for stop, want := range map[bool]int{false: 1, true: 0} {
+		up := &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Digest: "d"}, Stop: stop}
+		if got := archivesOf(ledger.Picture{Upgrade: up}); len(got) != want {
+			t.Errorf("stop %t: the cluster claims to have %d packages, want %d", stop, len(got), want)
+		}
+	}
+}
