@@ -29,7 +29,7 @@ const (
 // The kinds of records that a backup holds.
 const (
 	History    = "history"
-	Migrations = "history-of-data" // one model.MigrationRecord, from protocol level 12 on
+	Migrations = "history-of-data" // see MigrationsKey; from protocol level 12 on
 	Withheld   = "host-blocklist"
 	Settings   = "host-config" // see Setting
 	Evidence   = "host-evidence"

@@ -7,14 +7,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// MigrationsKey is the key of the only record of the kind Migrations.
-const MigrationsKey = "migrations"
+// The keys of the records of the kind Migrations, in their order.
+const (
+	MigrationsKey = "migrations" // a model.MigrationRecord
+	OwedKey       = "owed"       // a list of model.OwedMigration; absent if the services owe none
+)
 
-// ReadMigrations decodes the record of the kind Migrations.
-func ReadMigrations(r Record) (record model.MigrationRecord, err error) {
-	if string(r.Key) != MigrationsKey {
-		return record, errors.New("its key is not " + MigrationsKey)
+// CheckMigrations returns an error unless r is a valid record of the kind Migrations.
+func CheckMigrations(r Record) error {
+	switch string(r.Key) {
+	case MigrationsKey:
+		return strictjson.Known(r.Value, &model.MigrationRecord{})
+	case OwedKey:
+		return strictjson.Known(r.Value, &[]model.OwedMigration{})
 	}
-	err = strictjson.Known(r.Value, &record)
-	return record, err
+	return errors.New("its key is neither " + MigrationsKey + " nor " + OwedKey)
 }

@@ -149,8 +149,7 @@ func readStrictly(r *Record) (err error) {
 		r.Value, err = unfoldNewer(r.Value)
 		return err
 	case Migrations:
-		_, err = ReadMigrations(*r)
-		return err
+		return CheckMigrations(*r)
 	case Withheld:
 		return named(*r, (*model.Withheld).String)
 	case Settings:

@@ -35,7 +35,7 @@ func eachBackedUp(tx *bolt.Tx, f func(backupfile.Record) error) error {
 		case backupfile.Settings:
 			err = NewView(tx).eachSetting(visit)
 		case backupfile.Migrations:
-			err = NewView(tx).visitMigrationRecord(visit)
+			err = NewView(tx).eachOfMigrations(visit)
 		default:
 			err = eachRecord(tx, []byte(kind), visit)
 		}

@@ -125,7 +125,7 @@ func putRestore(e entry, c RestorePut) error {
 			}
 		}
 		if one.Bucket == backupfile.Migrations {
-			if _, err := backupfile.ReadMigrations(one); err != nil || !b.recordsMigrations {
+			if err := backupfile.CheckMigrations(one); err != nil || !b.recordsMigrations {
 				return ErrInvalid
 			}
 		}
@@ -169,6 +169,9 @@ func commitRestore(e entry, c RestoreCommit) error {
 		}
 	}
 	if err := restoreMigrationRecord(e, r.Backup, cluster.Version); err != nil {
+		return err
+	}
+	if err := restoreOwed(e); err != nil {
 		return err
 	}
 	if err := swapIn(e, cluster.Level); err != nil {

@@ -50,7 +50,7 @@ func Read(backup io.Reader, names []string) (s Selection, err error) {
 		case r.Bucket == backupfile.History && len(s.history) < historyLimit:
 			s.history = append(s.history, model.Upgrade{})
 			return strictjson.Known(r.Value, &s.history[len(s.history)-1])
-		case r.Bucket == backupfile.Migrations:
+		case r.Bucket == backupfile.Migrations && string(r.Key) == backupfile.MigrationsKey:
 			return strictjson.Known(r.Value, &s.record)
 		case r.Bucket == backupfile.Profiles && missing[string(r.Key)]:
 			delete(missing, string(r.Key))
