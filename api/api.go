@@ -82,6 +82,7 @@ type Deps struct {
 	Clients    clientChecks // likewise
 	Updates    updateLister // likewise
 	Steering   steering     // likewise
+	Calls      serviceCalls // likewise
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -165,7 +166,7 @@ func (a *API) SetReady(d Deps) {
 	d = d.withDefaults()
 	a.access = access.New(access.Config{Records: d.Store, Cluster: d.Cluster, Pass: d.Migrations.Pass, Through: d.Self.Name, Log: a.log, DataDir: d.DataDir})
 	a.member = memberRoutes{self: d.Self, contained: d.Contained, store: d.Store, leader: d.Cluster.Leader, removed: d.Cluster.Removed,
-		issues: d.Status.Issues, issue: a.access.IssueFor}
+		issues: d.Status.Issues, calls: d.Calls, issue: a.access.IssueFor}
 	a.users = userRoutes{records: d.Store, access: a.access, self: d.Self.ID}
 	a.consensus = consensusRoutes{self: d.Self, records: d.Store, cluster: d.Cluster, roles: d.Roles,
 		leader: d.Cluster.Leader, absence: d.Absence}

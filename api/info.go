@@ -17,6 +17,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
+// serviceCalls lists the issues about the services' data that wait for a person.
+type serviceCalls interface {
+	ServiceCalls() ([]string, error)
+}
+
 // memberRoutes serves this member's info and login tokens.
 type memberRoutes struct {
 	self      model.Member
@@ -25,6 +30,7 @@ type memberRoutes struct {
 	leader    func() (id string, ok bool)
 	removed   func() bool
 	issues    func() ([]string, error)
+	calls     serviceCalls
 	issue     func(r *http.Request, user string, lifetime time.Duration, role access.Role) (token string, err error)
 }
 
@@ -41,11 +47,18 @@ func (a *memberRoutes) features(members int) []string {
 }
 
 // described is the info response. A faulty test build changes its encoding; see schema_fault.go.
-type described struct{ model.Info }
+type described struct {
+	model.Info
+	NeedsOperator []string `json:"needs_operator,omitempty"` // a part of Errors
+}
 
 func (a *memberRoutes) info(http.Header, *http.Request) (int, any, error) {
 	info, err := a.ownInfo()
-	return http.StatusOK, described{info}, err
+	if err != nil || info.ClusterVersion == "" { // a member that has just joined has no records yet
+		return http.StatusOK, described{Info: info}, err
+	}
+	calls, err := a.calls.ServiceCalls()
+	return http.StatusOK, described{Info: info, NeedsOperator: calls}, err
 }
 
 // ownInfo describes this member with Digital Rebar's field names.

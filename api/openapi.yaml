@@ -667,6 +667,7 @@ components:
         cluster_version: {type: string}
         features: {type: array, items: {type: string}}
         errors: {type: array, items: {type: string}, description: "problems of the member and its cluster, such as an obstacle to an upgrade or an older root helper"}
+        needs_operator: {type: array, items: {type: string}, description: "those errors about the services' data that wait for a person; only in GET /info"}
     ClusterState:
       type: object
       properties:

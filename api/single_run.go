@@ -27,8 +27,11 @@ func (d Deps) withDefaults() Deps {
 	d.Patching = cmp.Or[patchStatus](d.Patching, single)
 	d.Clients = cmp.Or[clientChecks](d.Clients, single)
 	d.Updates = cmp.Or[updateLister](d.Updates, single)
+	d.Calls = cmp.Or[serviceCalls](d.Calls, single)
 	return d
 }
+
+func (*singleRun) ServiceCalls() ([]string, error) { return nil, nil }
 
 func (s *singleRun) ListOn(ctx context.Context, selector string, _ bool) ([]model.Host, error) {
 	if selector != "" {

@@ -132,6 +132,7 @@ func (d *daemon) open(ctx context.Context) error {
 		Support: d.collector(), Process: metricsSource{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
 		Restarts: restarts{u, d.jobs}, Hosts: u.Hosts, Estate: u.Hosts, Runs: u.Status, RunControl: u.Control, Roles: d.node,
 		Withholder: u.Hosts, Setup: u.Hosts, Patching: u.Hosts, Updates: u.Hosts, Steering: u.Hosts, Clients: u, DataDir: d.conf.DataDir,
+		Calls: u.Status,
 	})
 	d.rewatch()
 	return d.inherited.Close()

@@ -185,6 +185,16 @@ func (r *Reader) Issues() ([]string, error) {
 	return append(append(report.Issues(p), rootNotes(p)...), more...), err
 }
 
+// ServiceCalls returns those Issues about the services' data that wait for a person.
+func (r *Reader) ServiceCalls() ([]string, error) {
+	p, err := r.look()
+	if err != nil {
+		return nil, err
+	}
+	p.Upgrade = p.Record()
+	return report.ServiceCalls(p), nil
+}
+
 // rootNotes returns each model.Member.RootNote once, with the names of its hosts.
 func rootNotes(p ledger.Picture) (notes []string) {
 	hosts := map[string][]string{}

@@ -44,6 +44,8 @@ type overview struct {
 	Services  []model.Service `json:"services,omitempty"`
 	Patching  *model.Patching `json:"patching,omitempty"` // absent if no host is enabled
 
+	NeedsOperator []string `json:"needs-operator,omitempty"` // those Issues about services that wait for a person
+
 	missing       []string // voters that are unreachable or not working
 	observersDown int
 }
@@ -100,7 +102,10 @@ func StatusCommand(a *cli.App) *cobra.Command {
 }
 
 func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err error) {
-	var info model.Info
+	var info struct {
+		model.Info
+		NeedsOperator []string `json:"needs_operator"`
+	}
 	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
 		return o, err
 	}
@@ -114,6 +119,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	}
 	a.Remember(peers)
 	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
+	o.NeedsOperator = info.NeedsOperator
 	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // a 404 is fine: earlier releases have no services
 		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
 	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // skipped if the services failed: a stopped store would refuse this too, after slow retries
@@ -255,8 +261,11 @@ func (o *overview) print(w io.Writer) {
 	if p := o.Patching; p != nil {
 		table.Said(w, "patched", p.Summary)
 		table.Said(w, "next", p.Next)
-		runs.WriteNeeded(w, *p)
+		if len(p.Calls) > 0 || len(o.NeedsOperator) == 0 { // do not say "no" above a call
+			runs.WriteNeeded(w, *p)
+		}
 	}
+	table.Said(w, "needs you", o.NeedsOperator...)
 	o.printRuns(w)
 	table.Said(w, "staging", o.Staging)
 	if r := o.Restart; r != nil {
@@ -266,7 +275,12 @@ func (o *overview) print(w io.Writer) {
 	for _, s := range o.Services {
 		table.Row(w, "service", services.Summary(s, o.hostsAtWork()...))
 	}
-	issues := o.Issues
+	var issues []string
+	for _, issue := range o.Issues {
+		if !slices.Contains(o.NeedsOperator, issue) {
+			issues = append(issues, issue)
+		}
+	}
 	if o.run.FinalState != "" {
 		issues = runs.ViewOf(o.run).OtherIssues(issues)
 	}
