@@ -6,6 +6,7 @@ import { impactOf } from "../impact.js";
 import { span, useClock } from "../moment.js";
 import { namesOf, ofService } from "../services.js";
 import { Icon } from "./icon.js";
+import { openMigration } from "./migrations.js";
 import { Prose } from "./prose.js";
 
 export function Headline({ seen, members, calls = 0 }) {
@@ -29,12 +30,22 @@ function sentence(seen, members) {
     case "finished":
       return { title: of && !members.every(isThrough) ? `${members.filter(isThrough).length} of ${members.length} hosts run ${of}${to}` : `${all(members, "All")} run ${of}${to}`, more: unfinished(upgrade) };
     case "failed":
-      if (upgrade.outcome === "rolled-back") return { title: `Rolled back to ${of}${from}`, more: `${upgrade["asked-by"] ? `Asked by ${upgrade["asked-by"]}. ` : ""}${serving(members)}` };
+      if (upgrade.outcome === "rolled-back") return { title: `Rolled back to ${of}${from}`, more: `${whyBack(upgrade)}${serving(members)}` };
       return { title: upgrade["roll-back"] === "failed" ? `The rollback to ${of}${from} has failed` : `The upgrade to ${of}${to} has failed`, more: `${upgrade["final-state"]}. ${serving(members)}` };
   }
   if (upgrade.paused) return { title: `Paused between ${of}${from} and ${to}`, more: `Asked by ${upgrade.paused.by}. ${serving(members)}` };
   if (upgrade["roll-back"]) return { title: `Rolling back to ${of}${from}`, more: doing || "The current step ends first." };
+  const migration = openMigration(upgrade);
+  if (migration?.state === "failed") return { title: `The migration ${migration.name} of ${of}${to} has failed`, more: migration.error };
+  if (migration && !doing) return { title: `Migrating the data of ${of}${to}`, more: upgrade.migration.what };
   return { title: doing ? `Upgrading ${of}${from} → ${to}` : `Checking ${of}${to} on ${all(members)}`, more: doing || upgrade["waiting-for"]?.what };
+}
+
+// whyBack returns a sentence with the cause of a rollback, or "". The title has the beginning of the final state.
+function whyBack(upgrade) {
+  if (upgrade["asked-by"]) return `Asked by ${upgrade["asked-by"]}. `;
+  const cause = upgrade["final-state"].match(/; cause: (.*)/s)?.[1];
+  return cause ? `Cause: ${cause}. ` : "";
 }
 
 const isThrough = (member) => ["done", "skipped"].includes(member.step);

@@ -6,7 +6,7 @@ import { Prose } from "./prose.js";
 // The commands of the upgrade itself have buttons of their own.
 const requests = [
   { command: /`theseus backup create`/, label: () => "Make a backup", path: () => "backups", body: () => ({}), effect: "Two members keep the file. Nothing else changes." },
-  { command: /`theseus jobs run ([\w-]+)`/, label: (job) => `Run ${job}`, path: () => "jobs", body: (job) => ({ action: job }), effect: "A failed job resumes where it stopped." },
+  { command: /`theseus jobs run ([\w-]+)`/, label: (job) => `Run ${job}`, path: () => "jobs", body: (job) => ({ action: job }), effect: "A failed job resumes where it stopped. A service's migration starts from the beginning." },
   { command: /`theseus jobs resume ([\w-]+)`/, label: () => "Resume the job", path: (id) => `jobs/${id}/resume`, body: () => undefined, effect: "It continues where it was paused." },
 ];
 

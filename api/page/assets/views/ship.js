@@ -12,6 +12,7 @@ import { Hull } from "../parts/hull.js";
 import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Member } from "../parts/member.js";
+import { Migrations } from "../parts/migrations.js";
 import { Panel } from "../parts/panel.js";
 import { Patching } from "../parts/patching.js";
 import { Passes, Point } from "../parts/point.js";
@@ -48,6 +49,7 @@ export function Ship({ seen, session, uploads, status, desk }) {
     </div>
     ${upgrade && html`<${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />`}
     ${wait && html`<${Waiting} wait=${wait} failed=${upgrade.outcome === "failed"} />`}
+    <${Migrations} seen=${seen} session=${session} />
     ${upgrade && html`<${Actions} upgrade=${upgrade} session=${session} start="elsewhere" />`}
     ${!upgrade && html`<${Rest} session=${session} uploads=${uploads} />`}
     <div class="panels">

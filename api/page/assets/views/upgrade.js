@@ -6,6 +6,7 @@ import { Findings } from "../parts/findings.js";
 import { Headline } from "../parts/headline.js";
 import { Hull } from "../parts/hull.js";
 import { Icon } from "../parts/icon.js";
+import { Migrations } from "../parts/migrations.js";
 import { Package } from "../parts/package.js";
 import { Panel } from "../parts/panel.js";
 import { Plan } from "../parts/plan.js";
@@ -21,6 +22,7 @@ export function Upgrade({ seen, session, uploads }) {
   return html`
     <${Headline} seen=${seen} members=${members} />
     <${Hull} seen=${seen} members=${members} />
+    <${Migrations} seen=${seen} session=${session} />
     ${upgrade?.staging && html`<p class="note" role="status">${upgrade.staging}</p>`}
     ${(free || (packagelessName(upgrade) && upgrade.status !== "staged")) && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
