@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // Command returns `theseus demo`.
@@ -106,5 +107,5 @@ To use the CLI or curl from another terminal:
 
 Ctrl-C ends it and removes everything.
 
-`, quoted(env))
+`, shellword.Quote(env))
 }

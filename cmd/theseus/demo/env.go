@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/member/localrun"
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // envFile is the script that gives another shell the demo's address, login and packages. The README sources it.
@@ -20,14 +21,15 @@ func writeEnv(reaper *localrun.Reaper, c *cluster) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	first := c.members[0]
 	script := fmt.Appendf(nil, `# Written by theseus demo, which removes it when it ends.
 export THESEUS_ENDPOINT=%s
 export THESEUS_CA_CERT=%s
 export THESEUS_KEY=%s
 export PATH=%s:"$PATH"
 DEMO=%s
-`, quoted(c.members[0].endpoint()), quoted(c.members[0].data("tls/ca.pem")), quoted("admin:"+c.password),
-		quoted(filepath.Dir(program)), quoted(reaper.Dir))
+`, shellword.Quote(first.endpoint()), shellword.Quote(first.data("tls/ca.pem")), shellword.Quote("admin:"+c.password),
+		shellword.Quote(filepath.Dir(program)), shellword.Quote(reaper.Dir))
 
 	// The reaper reads one path per line, and would remove the wrong one if the path had a line break.
 	if here, err := filepath.Abs(envFile); err == nil && !strings.Contains(here, "\n") {
@@ -38,6 +40,3 @@ DEMO=%s
 	path := filepath.Join(reaper.Dir, envFile)
 	return path, durable.WriteBytes(path, 0o600, script)
 }
-
-// quoted returns text as one word of a POSIX shell.
-func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

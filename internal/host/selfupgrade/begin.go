@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
@@ -125,7 +126,7 @@ func (h Helper) checkLater(version string) error {
 	switch {
 	case installed == "":
 		return host.Refused("the root helper has no version, so no package is known to be later")
-	case !older(installed, version) && !again:
+	case !buildstamp.Older(installed, version) && !again:
 		return host.Refused("the package has version %s, which is not later than the root helper's %s", version, installed)
 	}
 	return nil

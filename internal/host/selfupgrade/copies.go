@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/os/durable"
 )
 
@@ -50,7 +51,7 @@ func (h Helper) planPrograms(ctx context.Context, plan *Plan) error {
 		if err != nil {
 			return err
 		}
-		if !older(version, plan.Version) {
+		if !buildstamp.Older(version, plan.Version) {
 			continue
 		}
 		manager, err := owner(ctx, path)

@@ -5,8 +5,6 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/Masterminds/semver/v3"
-
 	"github.com/theseusd/theseus/internal/member/buildstamp"
 )
 
@@ -66,11 +64,4 @@ func VersionOf(path string) (string, error) {
 		return "", nil
 	}
 	return stamps[0].Version, nil
-}
-
-// older reports whether version a precedes b. It is false if either is no version.
-func older(a, b string) bool {
-	first, errA := semver.StrictNewVersion(a)
-	second, errB := semver.StrictNewVersion(b)
-	return errA == nil && errB == nil && first.LessThan(second)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/tree"
@@ -75,7 +76,8 @@ func awaitLocks(ctx context.Context, plan Plan, log *slog.Logger) error {
 }
 
 func (h Helper) install(ctx context.Context, plan Plan, log *slog.Logger) error {
-	if installed, _ := VersionOf(h.helperFile()); older(plan.Version, installed) { // an unreadable helper is replaced
+	// An unreadable helper is replaced.
+	if installed, _ := VersionOf(h.helperFile()); buildstamp.Older(plan.Version, installed) {
 		log.Info("a later version was installed meanwhile", "version", installed)
 		return nil
 	}

@@ -8,14 +8,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/Masterminds/semver/v3"
-
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
 )
 
 // Has reports whether the data has had the named migration of a release. Without a record it is always true.
 func Has(r model.MigrationRecord, name, version string) bool {
-	has := !older(r.Since, version)
+	has := !buildstamp.Older(r.Since, version)
 	for _, m := range r.Migrations {
 		switch {
 		case m.Name != name:
@@ -32,7 +31,7 @@ func Has(r model.MigrationRecord, name, version string) bool {
 func Unfinished(r model.MigrationRecord, version string) []model.RecordedMigration {
 	var all []model.RecordedMigration
 	for _, m := range r.Migrations {
-		if m.State != model.MigrationDone && !older(version, m.Version) {
+		if m.State != model.MigrationDone && !buildstamp.Older(version, m.Version) {
 			all = append(all, m)
 		}
 	}
@@ -68,7 +67,7 @@ func Require(r model.MigrationRecord, a model.Archive) model.MigrationRecord {
 
 func require(r model.MigrationRecord, name, version string) model.MigrationRecord {
 	listed := slices.ContainsFunc(r.Migrations, func(m model.RecordedMigration) bool {
-		return m.Name == name && SameLine(m.Version, version)
+		return m.Name == name && buildstamp.SameLine(m.Version, version)
 	})
 	if listed || Has(r, name, version) {
 		return r
@@ -103,7 +102,7 @@ func Set(r model.MigrationRecord, m model.RecordedMigration) model.MigrationReco
 func Ahead(r model.MigrationRecord, version string) []model.RecordedMigration {
 	var all []model.RecordedMigration
 	for _, m := range r.Migrations {
-		if m.State == model.MigrationPartial && older(version, m.Version) {
+		if m.State == model.MigrationPartial && buildstamp.Older(version, m.Version) {
 			all = append(all, m)
 		}
 	}
@@ -117,11 +116,11 @@ func Restored(r model.MigrationRecord, backup model.BackupHeader, version string
 	}
 	r.Migrations = slices.Clone(r.Migrations)
 	for i, m := range r.Migrations {
-		if m.State == model.MigrationDone && older(version, m.Version) {
+		if m.State == model.MigrationDone && buildstamp.Older(version, m.Version) {
 			r.Migrations[i].State = model.MigrationPartial // this cluster writes the old form again
 		}
 	}
-	if older(backup.Version, version) {
+	if buildstamp.Older(backup.Version, version) {
 		gap := model.VersionGap{From: backup.Version, To: version}
 		if r.Unchecked != nil {
 			gap.From = r.Unchecked.From
@@ -132,18 +131,6 @@ func Restored(r model.MigrationRecord, backup model.BackupHeader, version string
 }
 
 // covers reports whether a run of the migration of release ran counts for the release needed.
-func covers(ran, needed string) bool { return !older(ran, needed) || SameLine(ran, needed) }
-
-// older reports whether version a is lower than b. It is false if either is invalid.
-func older(a, b string) bool {
-	x, errX := semver.NewVersion(a)
-	y, errY := semver.NewVersion(b)
-	return errX == nil && errY == nil && x.LessThan(y)
-}
-
-// SameLine reports whether two versions differ at most in their patch.
-func SameLine(a, b string) bool {
-	x, errX := semver.NewVersion(a)
-	y, errY := semver.NewVersion(b)
-	return errX == nil && errY == nil && x.Major() == y.Major() && x.Minor() == y.Minor()
+func covers(ran, needed string) bool {
+	return !buildstamp.Older(ran, needed) || buildstamp.SameLine(ran, needed)
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/member/migrated"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -131,7 +131,7 @@ func absentStops(releases []staging.Facts, from string) (stops []Stop) {
 // repeats reports whether release a is of b's release line, and has all of b's migrations.
 func repeats(a, b staging.Facts) bool {
 	lacks := slices.ContainsFunc(b.Migrations, func(m model.Migration) bool { return !brings(a, m.Name) })
-	return migrated.SameLine(a.Version, b.Version) && !lacks
+	return buildstamp.SameLine(a.Version, b.Version) && !lacks
 }
 
 func brings(r staging.Facts, name string) bool {
