@@ -250,3 +250,14 @@ func sourceCopy(t *testing.T) (dir string) {
 	check(t, err)
 	return dir
 }
+
+// A member that never joins must not leave the reader waiting for ever.
+func TestQuickstart_WaitsHaveDeadlines(t *testing.T) {
+	t.Parallel()
+	page := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", quickstart)))
+	for line := range strings.Lines(string(page)) {
+		if strings.Contains(line, "do sleep") && !strings.HasPrefix(line, "timeout ") {
+			t.Errorf("this wait has no deadline: %s", line)
+		}
+	}
+}
