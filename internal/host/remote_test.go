@@ -264,3 +264,23 @@ func TestRemote_OldHelperUndoesOnlyWhole(t *testing.T) {
 		})
 	})
 }
+
+// The helper of release 1.6 reads the manifest of a package that is being staged, and does not know that field.
+func TestRemote_OldHelperRefusesMigrations(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		key := NewKey(h.T)
+		EditJSON(h, FakeApp.File(records.AdoptionFile), func(a *records.Adoption) { a.Keys = []string{key.Public()} })
+		pkg := strings.NewReader(h.Read(fixture{T: h.T, key: key}.build("1.0.2")))
+		const refusal = `manifest.yaml, line 9, field "migrations": there is no such field: use one of name, version`
+		fakeHelper(h, func(_ rootcall.Request, _ io.Reader, out *json.Encoder) {
+			out.Encode(rootcall.Response{Level: 6, Kind: model.Refused, Error: refusal})
+		})
+		h.AsNobody(func() {
+			err := rootcall.Open(host.Config{}).Install(h.Context(), pkg, pkg.Size(), nil)
+			h.Fails(err, `the root helper is older than theseusd, and cannot read the manifest's field "migrations": `+
+				host.UpdateHelper)
+			fakehost.Equal(h, model.KindOf(err), model.Refused)
+		})
+	})
+}
