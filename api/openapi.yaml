@@ -1440,6 +1440,7 @@ components:
                 when: {type: array, items: {type: string}}
                 passed: {type: string, format: date-time}
                 next: {type: boolean, description: the next turn passes it}
+            undo-warning: {type: string, description: "the writes that a rollback may drop, after an offline migration"}
             service-backups:
               type: array
               items:
@@ -2615,7 +2616,12 @@ paths:
   /api/v3/system/upgrade/rollback:
     post:
       operationId: rollBackUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters:
+        - {$ref: "#/components/parameters/upgrade"}
+        - name: ignore
+          in: query
+          description: With `data`, no undo of an offline migration runs, because the data was restored by hand.
+          schema: {type: string, enum: [data]}
       summary: Roll back all members to the previous version. Possible until the upgrade is completed.
       responses:
         "202": {$ref: "#/components/responses/profile"}

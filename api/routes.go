@@ -254,7 +254,7 @@ func (a *API) routeUpgrade() {
 	r.Post(upgrade+"/exec", a.write(operator, a.rollout.exec))
 	r.Post(upgrade+"/pause", a.write(operator, a.gate.named(a.rollout.pause)))
 	r.Post(upgrade+"/resume", a.write(operator, a.gate.named(a.rollout.resume)))
-	r.Post(upgrade+"/rollback", a.write(operator, a.gate.named(a.rollout.rollback)))
+	r.Post(upgrade+"/rollback", a.write(operator, a.gate.named(a.rollout.rollback)).Asks("ignore"))
 	r.Post(upgrade+"/complete", a.write(operator, a.gate.named(a.rollout.complete)).WithBody())
 
 	r.Get(upgrade+"/status", a.alwaysReadable(viewer, a.tracked.get))

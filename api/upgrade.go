@@ -80,7 +80,23 @@ func (a *rolloutRoutes) resume(_ http.Header, r *http.Request) (int, any, error)
 }
 
 func (a *rolloutRoutes) rollback(_ http.Header, r *http.Request) (int, any, error) {
-	return a.steer(r, a.steering.Rollback)
+	value, ignores, err := rest.QueryValue(r, "ignore")
+	if err != nil {
+		return 0, nil, err
+	}
+	if !ignores {
+		return a.steer(r, a.steering.Rollback)
+	}
+	after, able := a.steering.(restoredRollback)
+	if value != model.IgnoreData || !able {
+		return 0, nil, model.Problemf(model.Malformed, "ignore: a rollback cannot ignore %.64q: use %s, or leave it out", value, model.IgnoreData)
+	}
+	return a.steer(r, after.RollbackRestored)
+}
+
+// restoredRollback is the part of Steering that later releases have added.
+type restoredRollback interface {
+	RollbackRestored(ctx context.Context, by string) error
 }
 
 // steer calls ask and returns the tracking profile.

@@ -200,6 +200,12 @@ func (c *Client) Resume(ctx context.Context) (Upgrade, error) { return c.steer(c
 // completed.
 func (c *Client) Rollback(ctx context.Context) (Upgrade, error) { return c.steer(ctx, "rollback") }
 
+// RollbackRestored is Rollback after the data of a service was restored by hand. No undo of a migration runs.
+func (c *Client) RollbackRestored(ctx context.Context) (Upgrade, error) {
+	query := url.Values{"ignore": {model.IgnoreData}}
+	return c.change(ctx, request{method: http.MethodPost, path: "system/upgrade/rollback", query: query})
+}
+
 func (c *Client) steer(ctx context.Context, how string) (Upgrade, error) {
 	return c.change(ctx, request{method: http.MethodPost, path: "system/upgrade/" + how})
 }
@@ -272,6 +278,8 @@ type Upgrade struct {
 	Service string `json:"service"`
 	// Point is nil unless the upgrade of a service has a point of no return.
 	Point *PointOfNoReturn `json:"point-of-no-return"`
+	// UndoWarning names the writes that a rollback may drop, after an offline migration.
+	UndoWarning string `json:"undo-warning,omitempty"`
 	// Restart marks a rolling restart of the service.
 	Restart bool `json:"restart"`
 	// Hosts is set for a patch or a reboot of the hosts, which has no versions.

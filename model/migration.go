@@ -12,6 +12,9 @@ const (
 	// Expand prepares for the new data format before the first member restarts. The previous
 	// version must work with its result.
 	Expand MigrationPhase = "expand"
+	// Offline converts the data of a service while all of its instances are stopped. Theseus's own data has no
+	// such phase.
+	Offline MigrationPhase = "offline"
 	// Migrate converts the data once every member runs the new version. A rollback is possible
 	// until completion, so the previous version must still be able to read the result.
 	Migrate MigrationPhase = "migrate"
@@ -21,7 +24,7 @@ const (
 	Task MigrationPhase = "task"
 )
 
-// MigrationPhases returns all phases in the order in which they run.
+// MigrationPhases returns the phases of Theseus's own migrations in the order in which they run.
 func MigrationPhases() []MigrationPhase { return []MigrationPhase{Expand, Migrate, Contract, Task} }
 
 // Migration is a program in a package that converts data. One member runs it, and it takes effect
@@ -39,6 +42,10 @@ type Migration struct {
 
 	// Service is set in a package of services. The migration is then a command of that service, without Images.
 	Service string `json:"service,omitempty" level:"12"`
+	// AtStart marks an offline migration without a command. The service converts its data when it starts.
+	AtStart bool `json:"at-start,omitempty" level:"12"`
+	// UndoReadsBackup is set if the undo command names $THESEUS_BACKUP.
+	UndoReadsBackup bool `json:"undo-reads-backup,omitempty" level:"12"`
 }
 
 // DefaultMigrationDeadline limits one attempt, excluding pauses, unless the package sets a limit.
@@ -55,6 +62,16 @@ func (a Archive) Migration(name string) *Migration {
 		return nil
 	}
 	return &a.Migrations[i]
+}
+
+// MigrationsOf returns the package's migrations of one phase, in their order.
+func (a Archive) MigrationsOf(phase MigrationPhase) (all []Migration) {
+	for _, m := range a.Migrations {
+		if m.Phase == phase {
+			all = append(all, m)
+		}
+	}
+	return all
 }
 
 // Values of Options.Mode.

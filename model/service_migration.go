@@ -1,5 +1,7 @@
 package model
 
+import "slices"
+
 // ServiceJob is the state of a job that runs a service's migration. It describes the work in full, because the job
 // may outlast the record of its upgrade.
 type ServiceJob struct {
@@ -13,12 +15,16 @@ type ServiceJob struct {
 	Failure *AttemptFailure `json:"failure,omitempty"`
 	// Last is set if the job ends with its open attempt.
 	Last bool `json:"last,omitempty"`
+	// Stage is OutageMigrating or OutageUndoing if the job is a part of an outage. It then gets one attempt.
+	Stage OutageStage `json:"stage,omitempty"`
 }
 
 // MigrationTarget is one cluster of a service, with the hosts that may migrate its data.
 type MigrationTarget struct {
 	Cluster string   `json:"cluster,omitempty"` // "" if the service names no clusters
 	Hosts   []string `json:"hosts"`             // member IDs
+	Checked bool     `json:"checked,omitempty"` // the migration's check has just found work here
+	Backup  string   `json:"backup,omitempty"`  // the directory that an undo gets; only one host has it
 }
 
 // AttemptFailure describes why an attempt did not migrate the data.
@@ -40,6 +46,9 @@ type Attempt struct {
 	Cluster string `json:"cluster,omitempty"`
 	Member  string `json:"member"` // ID
 	Host    string `json:"host"`   // the member's name, which outlasts its removal
+	Undo    bool   `json:"undo,omitempty"`
+	Checked bool   `json:"checked,omitempty"` // as in MigrationTarget
+	Backup  string `json:"backup,omitempty"`  // likewise
 
 	Started bool   `json:"started,omitempty"` // the host has reported on it
 	Lines   int64  `json:"lines,omitempty"`   // the number of its lines of output that were reported
@@ -61,6 +70,8 @@ type OwedMigration struct {
 type ServiceData struct {
 	Attempts []Attempt       `json:"attempts,omitempty"`
 	Owed     []OwedMigration `json:"owed,omitempty"`
+	// Outages holds those that unstaged upgrades have left unfinished. The next package of that name takes its own over.
+	Outages []Outage `json:"outages,omitempty"`
 }
 
 // Barring returns the open attempt that may work on the data of a job, or nil. It may be the job's own.
@@ -71,6 +82,13 @@ func (d ServiceData) Barring(j ServiceJob) *Attempt {
 		}
 	}
 	return nil
+}
+
+// Attempting reports whether an open attempt may work on the data of a package.
+func (d ServiceData) Attempting(a Archive) bool {
+	return slices.ContainsFunc(d.Attempts, func(open Attempt) bool {
+		return open.Package == a.Service || a.Build(open.Service) != nil
+	})
 }
 
 // AttemptOf returns the open attempt of the job with an ID, or nil.

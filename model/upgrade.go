@@ -167,6 +167,9 @@ type Options struct {
 	// DefaultStall applies.
 	Stall time.Duration `json:"stall,omitempty" level:"5"`
 
+	// NoOutage is set if the checks of the start found no work for the offline migrations, and so announced no outage.
+	NoOutage bool `json:"no-outage,omitempty" level:"12"`
+
 	// More holds the options of protocol level 7 and later by name. A new option needs a
 	// name here and a level in store/fsm/gate_values.go, and no new command.
 	More map[string]string `json:"more,omitempty" level:"7"`
@@ -284,6 +287,9 @@ type Upgrade struct {
 	Finalize       *Finalization   `json:"finalize,omitempty" level:"8"`
 	// Deferred names the migrations that this upgrade leaves to a later one; see OwedMigration.
 	Deferred []string `json:"deferred,omitempty" level:"12"`
+	// DataCheck is set once this run has asked the checks of its offline migrations.
+	DataCheck *DataCheck `json:"data-check,omitempty" level:"12"`
+	Outage    *Outage    `json:"outage,omitempty" level:"12"`
 
 	// MoreTurns holds the open turns other than Turn. It is empty while Turn is nil.
 	MoreTurns []Turn `json:"more-turns,omitempty" level:"7"`

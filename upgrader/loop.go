@@ -41,6 +41,7 @@ func (u *Upgrader) duties() []duty {
 		{"run the post hook after its turn", u.hooks.AfterTurn},
 		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
 		{"enter or exit its host's maintenance", u.agent.Maintenance.Maintain},
+		{"stop or start services for an offline migration", u.keeper.Follow},
 		{"run the prepare, unprepare and finalize commands of services", func(ctx context.Context, p ledger.Picture) (bool, error) {
 			return u.agent.Executor.RunOnce(ctx, p, u.Cluster.Leading())
 		}},
@@ -138,6 +139,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		u.Favor(ids)
 	}
 	u.agent.Executor.Tend(p)
+	u.migrator.Heed(p)
 	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)

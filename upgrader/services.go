@@ -36,6 +36,7 @@ func (u *Upgrader) openServices() {
 		},
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.migrator = services.NewMigrator(u.agent.Services.Config, calls)
+	u.keeper = services.NewKeeper(u.agent.Executor, calls)
 	u.Migrations.OnHosts = u.migrator.Migrate
 	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
 	u.root = rootwatch.New(rootwatch.Config{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,

@@ -17,7 +17,10 @@ type Attempts interface {
 type AttemptOrder struct {
 	ID        string `json:"id"`
 	Migration string `json:"migration"`
-	Start     bool   `json:"start,omitempty"` // start it, unless the host knows it already
+	Checked   bool   `json:"checked,omitempty"` // its check has just found work, and is not asked before run
+	Undo      bool   `json:"undo,omitempty"`
+	Backup    string `json:"backup,omitempty"` // for an undo, the name of a directory among the service's backups
+	Start     bool   `json:"start,omitempty"`  // start it, unless the host knows it already
 	Stop      bool   `json:"stop,omitempty"`
 	After     int64  `json:"after,omitempty"` // the number of lines that the caller has had
 }
@@ -29,8 +32,9 @@ type AttemptState struct {
 	Done  int64    `json:"done,omitempty"`
 	Total int64    `json:"total,omitempty"`
 
-	// Gone is set once no process of the attempt is left. Only then do the other two fields count.
+	// Gone is set once no process of the attempt is left. Only then do the other fields count.
 	Gone    bool                  `json:"gone,omitempty"`
 	Skipped bool                  `json:"skipped,omitempty"` // the check found nothing to do
+	NotRun  bool                  `json:"not-run,omitempty"` // it has failed before a command that changes data
 	Failure *model.AttemptFailure `json:"failure,omitempty"`
 }

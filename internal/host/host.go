@@ -92,6 +92,7 @@ type Service struct {
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
 	Installed []string `json:"installed"`      // images of all completely unpacked trees
 	Switching bool     `json:"switching"`      // a switch was begun and has not ended
+	Held      bool     `json:"held,omitempty"` // Outages keeps it from starting
 	// Failure is why the last finished switch failed, or "".
 	Failure string `json:"failure,omitempty"`
 	// Killed says how the service was killed during that switch, or is "" if it stopped cleanly.
@@ -119,6 +120,8 @@ type Probe struct {
 	Reason  string `json:"reason,omitempty"`  // why it is not healthy
 	Version string `json:"version,omitempty"` // from running-version; "" if that failed
 	Leader  bool   `json:"leader"`
+	// Answers is set if the healthy command succeeds, and only the unit's state makes the instance unhealthy.
+	Answers bool `json:"answers,omitempty"`
 	// NoVersion is why running-version failed.
 	NoVersion string `json:"no-version,omitempty"`
 	// Cluster names the instance's cluster, or is "" if that is not known now. NoCluster is why the command has failed.
@@ -164,6 +167,8 @@ type Result struct {
 	Killed string `json:"killed,omitempty"`
 	// Strands is set if safe-to-stop has failed with recipes.ExitStrands.
 	Strands bool `json:"strands,omitempty"`
+	// Pending is set if the check of a migration has found work to do.
+	Pending bool `json:"pending,omitempty"`
 }
 
 func (in *Inspection) Add(name string, severity model.Severity, what, remedy string) {
@@ -195,6 +200,7 @@ func (p *Probe) AddUnit(now unit.State) {
 	case now.Active:
 	case p.Healthy:
 		p.Healthy, p.Reason = false, now.Description+", although the healthy command succeeds"
+		p.Answers = true
 	case now.Down: // the probes' failures follow from that, and their advice about settings would mislead
 		p.Reason = now.Description
 		if p.NoVersion != "" {

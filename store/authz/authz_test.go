@@ -87,6 +87,7 @@ func bodies(member string) map[fsm.Op]any {
 	ref, vote, one := fsm.StageRef{ID: "s"}, fsm.StageVote{Member: member}, fsm.UpgradeMember{Member: member}
 	token := model.Token{Expires: in(time.Hour)}
 	return map[fsm.Op]any{
+		fsm.OpOutageReport:    fsm.OutageReport{Member: member},
 		fsm.OpAttemptReport:   fsm.AttemptReport{Member: member},
 		fsm.OpBackupMade:      fsm.BackupMade{Backup: model.Backup{Member: member}},
 		fsm.OpCanaryWrite:     fsm.CanaryWrite{Canary: model.Canary{Member: member}},

@@ -231,6 +231,9 @@ func ofJobs() map[fsm.Op]rule {
 		fsm.OpJobCancel:        by(user()),
 		fsm.OpJobPace:          by(user()),
 		fsm.OpJobMigrate:       by(everyMember()), // a user may request a pending migration
+		fsm.OpOutagePlan:       onlyBy(leader()),
+		fsm.OpOutageMove:       onlyBy(leader()),
+		fsm.OpOutageReport:     onlyBy(itself(func(c fsm.OutageReport) string { return c.Member })).upTo(dataLimit),
 		fsm.OpAttemptBegin:     onlyBy(leader()),
 		fsm.OpAttemptSilence:   onlyBy(leader()),
 		fsm.OpAttemptReport:    onlyBy(itself(func(c fsm.AttemptReport) string { return c.Member })).upTo(dataLimit),

@@ -26,7 +26,8 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
 	u.ScheduledTry, u.Bake = 0, nil
 	u.Lost = nil
-	u.Deferred = nil
+	u.Deferred, u.DataCheck, u.Outage = nil, nil, nil
+	u.Options.NoOutage = false
 	u.Withheld = nil
 	u.Options.On, u.Options.First = nil, nil
 	u.Options.Alerts = nil
@@ -56,14 +57,14 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 		s := *u.Schedule
 		s.Options.Soak, s.Options.Stall, s.Options.More = 0, 0, nil
 		s.Options.On, s.Options.First = nil, nil
-		s.Options.Alerts = nil
+		s.Options.Alerts, s.Options.NoOutage = nil, false
 		u.Schedule = &s
 	}
 	u.Archive.Migrations = slices.Clone(a.Migrations)
 	for i := range u.Archive.Migrations {
 		m := &u.Archive.Migrations[i]
 		m.Stall, m.Undo = 0, false
-		m.Service = ""
+		m.Service, m.AtStart, m.UndoReadsBackup = "", false, false
 	}
 	return u
 }

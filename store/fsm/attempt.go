@@ -41,6 +41,8 @@ type AttemptReport struct {
 	Gone    bool                  `json:"gone,omitempty"`
 	Failure *model.AttemptFailure `json:"failure,omitempty"`
 	Note    string                `json:"note,omitempty"` // about the end
+	// Unchanged is set if the attempt has ended without a command that changes data.
+	Unchanged bool `json:"unchanged,omitempty"`
 }
 
 // AttemptSilence records why the state of an attempt is unknown. An empty Why says that it is known again.
@@ -79,16 +81,20 @@ func beginAttempt(e entry, c AttemptBegin) error {
 		return err
 	}
 	host, known := estate.Members[c.Member]
-	if _, out := estate.Of(c.Member); out || !known {
+	if estate.BarsAttempt(c.Member, j) || !known {
 		return ErrConflict
+	}
+	a := model.Attempt{ID: AttemptID(e.index, e.at), Job: j.ID, Name: j.Action, Package: s.Package, Service: s.Service,
+		Image: s.Image, Cluster: c.Cluster, Member: host.ID, Host: host.Name,
+		Undo: j.Migration.Undo, Checked: s.Clusters[0].Checked, Backup: s.Clusters[0].Backup}
+	if err := beginConversion(e, j, a); err != nil {
+		return err
 	}
 	err = changeServiceData(e, func(d *model.ServiceData) error {
 		if d.Barring(*s) != nil {
 			return ErrConflict
 		}
-		d.Attempts = append(d.Attempts, model.Attempt{ID: AttemptID(e.index, e.at), Job: j.ID, Name: j.Action,
-			Package: s.Package, Service: s.Service, Image: s.Image, Cluster: c.Cluster,
-			Member: host.ID, Host: host.Name})
+		d.Attempts = append(d.Attempts, a)
 		return nil
 	})
 	if err != nil {
@@ -148,7 +154,7 @@ func reportAttempt(e entry, c AttemptReport) error {
 	if err != nil || !c.Gone {
 		return err
 	}
-	return endAttempt(e, a, c.Failure, c.Note)
+	return endAttempt(e, a, c.Failure, c.Unchanged, c.Note)
 }
 
 // changeJobOf changes the job of an attempt. The restore of a backup deletes all jobs, and leaves the attempts open.
@@ -160,7 +166,7 @@ func changeJobOf(e entry, a model.Attempt, change func(*model.Job) error) error 
 }
 
 // endAttempt takes an attempt off the record, and leaves its result in its job.
-func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, note string) error {
+func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, unchanged bool, note string) error {
 	if failure != nil && a.Stop != "" {
 		failure = &model.AttemptFailure{Reason: a.Stop + "; " + failure.Reason}
 	}
@@ -169,6 +175,9 @@ func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, note st
 		return nil
 	})
 	if err != nil {
+		return err
+	}
+	if err := endConversion(e, a, failure, unchanged); err != nil {
 		return err
 	}
 	if failure == nil {
@@ -240,7 +249,7 @@ func giveUpAttempts(e entry, c HostRef) (some bool, err error) {
 		}
 		some = true
 		failure := model.AttemptFailure{Reason: "its host " + a.Host + " was given up by " + c.By}
-		if err := endAttempt(e, a, &failure, c.Note); err != nil {
+		if err := endAttempt(e, a, &failure, false, c.Note); err != nil {
 			return false, err
 		}
 	}

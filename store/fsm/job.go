@@ -163,7 +163,7 @@ func endJob(e entry, c JobEnd) error {
 // triggerJob resumes a job that is waiting for an operator.
 func triggerJob(e entry, c JobAsk) error {
 	return changeJob(e, c.ID, func(j *model.Job) error {
-		if j.State != model.JobFailed {
+		if s := j.OfService(); j.State != model.JobFailed || s != nil && s.Stage != "" {
 			return ErrConflict
 		}
 		j.State, j.Failures = model.JobWaiting, 0

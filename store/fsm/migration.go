@@ -343,6 +343,8 @@ func migrationResult(j *model.Job) (note string, know func(*model.Upgrade)) {
 	switch {
 	case j.State != model.JobDone:
 		return "", func(*model.Upgrade) {}
+	case j.Migration.Undo && j.OfService() != nil:
+		return j.Action + ": undone", func(*model.Upgrade) {}
 	case j.Migration.Undo:
 		return fmt.Sprintf("%s: moved back, %d items", j.Action, j.Done), func(u *model.Upgrade) {
 			u.Moved, u.Migrated = minus(u.Moved, j.Action), minus(u.Migrated, j.Action)

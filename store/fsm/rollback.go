@@ -12,6 +12,8 @@ type UpgradeRollback struct {
 	ID   string `json:"id"`
 	By   string `json:"by"`
 	Note string `json:"note"`
+	// Restored is the operator's word that the data of a service fits the old version, so that no undo runs.
+	Restored bool `json:"restored,omitempty" level:"12"`
 }
 
 // UpgradeRevert begins the rollback: the members in Going have to be reverted.
@@ -60,6 +62,7 @@ func reversible(e entry, u *model.Upgrade) bool {
 
 func askRollback(e entry, c UpgradeRollback) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		askForUndo(e, u, c.Restored)
 		if !reversible(e, u) || u.Rollback != "" {
 			return ErrConflict
 		}
@@ -93,6 +96,9 @@ func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 	}
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // migrations must be undone first
+			return ErrConflict
+		}
+		if u.Outage.BarsRollback() {
 			return ErrConflict
 		}
 		if b.recordsRequester {

@@ -27,7 +27,13 @@ func migrateService(e entry, c JobMigrate) error {
 	m := up.Archive.Migration(c.Action)
 	settled := slices.Contains(up.Migrated, c.Action) || slices.Contains(up.Deferred, c.Action)
 	switch {
-	case m == nil, m.Service == "", settled && !c.Again, up.Job != "", up.Stop, up.Rollback != "":
+	case m == nil, m.Service == "", up.Job != "":
+		return ErrConflict
+	case c.Service != nil && c.Service.Stage != "": // a stop or a rollback must not leave the service down
+		if !inStage(up, c.Service) {
+			return ErrConflict
+		}
+	case settled && !c.Again, up.Stop, up.Rollback != "", up.Outage.Active():
 		return ErrConflict
 	}
 	var deferred []string
@@ -80,7 +86,8 @@ func addServiceJob(e entry, c JobMigrate) error {
 	id := MigrationJob(c.Action, e.index)
 	return e.put(bucketJobs, []byte(id), model.Job{ID: id, Number: e.index, Action: c.Action, State: model.JobWaiting,
 		By: c.By, Reason: c.Reason, Made: e.at,
-		Migration: &model.JobMigration{Upgrade: c.Upgrade, Phase: c.Phase, Service: s}})
+		Migration: &model.JobMigration{Upgrade: c.Upgrade, Phase: c.Phase, Service: s,
+			Undo: s.Stage == model.OutageUndoing}})
 }
 
 // dismissServiceJob cancels a job that is no longer wanted. One with an open attempt ends with that attempt, which
@@ -156,7 +163,7 @@ func endServiceAttempts(e entry, j *model.Job) error {
 	}
 	s := j.OfService()
 	if j.Error != "" && s.Failure != nil {
-		if !s.Failure.Retry {
+		if !s.Failure.Retry || s.Stage != "" {
 			j.State = model.JobFailed
 		}
 		s.Failure = nil

@@ -152,6 +152,9 @@ func commitStage(e entry, c StageCommit) error {
 			return err
 		}
 	}
+	if err := takeOutage(e, &c.Upgrade); err != nil {
+		return err
+	}
 	return e.putStaged(c.Upgrade)
 }
 

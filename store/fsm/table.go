@@ -175,7 +175,7 @@ func (o op) from(level int) op {
 // ops returns the command table. It is a function so that the table need not be package state.
 func ops() map[Op]op {
 	table := map[Op]op{}
-	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), hostOps(), estateOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), attemptOps(), backupOps(), backupScheduleOps(), profileRestoreOps(), troubleOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
+	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), hostOps(), estateOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), attemptOps(), outageOps(), backupOps(), backupScheduleOps(), profileRestoreOps(), troubleOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
 		maps.Copy(table, part)
 	}
 	maps.Copy(table, actOps(table))

@@ -153,11 +153,17 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 // mayTakeTurn reports whether members may be upgraded. That is allowed during the rollout. After the rollout,
 // members may catch up unless a newer upgrade has superseded this one.
 func mayTakeTurn(e entry, u *model.Upgrade) bool {
+	if u.Outage.Active() {
+		return false
+	}
 	return !maintenanceBars(e) && !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
 }
 
 // mayRollBack reports whether members may be reverted.
 func mayRollBack(e entry, u *model.Upgrade) bool {
+	if u.Outage.BarsRollback() {
+		return false
+	}
 	return !maintenanceBars(e) && !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
 }
 

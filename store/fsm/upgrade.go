@@ -117,6 +117,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
 		if b.migratesServices && u.OfServices() {
 			u.Deferred = nil
+			restartOutage(u)
 			if !slices.Equal(u.Options.On, c.Options.On) { // other hosts may have other data
 				u.Migrated = nil
 			}
@@ -153,7 +154,7 @@ func rollingBack(u *model.Upgrade) bool {
 // moveUpgrade changes an upgrade's phase. It refuses while a turn is open.
 func moveUpgrade(e entry, c UpgradeMove) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if u.Phase != c.From || u.Turn != nil {
+		if u.Phase != c.From || u.Turn != nil || u.Outage.Active() && c.To != model.PhaseFailed {
 			return ErrConflict
 		}
 		u.Phase, u.Since, u.Final, u.Wait = c.To, e.at, c.Final, model.Wait{}
@@ -162,6 +163,9 @@ func moveUpgrade(e entry, c UpgradeMove) error {
 		}
 		if c.To == model.PhaseFinished || c.To == model.PhaseFailed {
 			u.Ended = e.at
+		}
+		if c.To == model.PhaseFailed {
+			haltOutage(u)
 		}
 		return notePatchPhase(e, u)
 	})
@@ -277,6 +281,8 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return ErrConflict // already unstaged
 	case u.Phase == model.PhaseFinished && u.Rollback != "":
 		return ErrConflict // a rollback is pending
+	case u.Outage.Active():
+		return ErrConflict // nothing would start the service again
 	case u.Phase == model.PhaseFinished && pass.Unfinalized(&u) != "":
 		return ErrConflict // clearing would mark the upgrade completed before a service's finalize command has run
 	case !kind.Of(&u).MovesCluster && u.Turn != nil:
@@ -294,6 +300,9 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return err
 	}
 	if err := leaveMigrations(e, &u); err != nil {
+		return err
+	}
+	if err := leaveOutage(e, &u); err != nil {
 		return err
 	}
 	if err := recordAbandoned(e, &u); err != nil {

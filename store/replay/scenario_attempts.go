@@ -38,3 +38,35 @@ func scenarioAttempts(before int) []fsm.Command {
 		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: id}),
 	)
 }
+
+// scenarioOutage is an upgrade whose outage cannot hold its instance, and so goes back before it has stopped anything.
+func scenarioOutage(before int) []fsm.Command {
+	const id, name = "outage", "shop"
+	archive := model.Archive{Digest: id, Size: 1, Version: scenarioNew, Service: name,
+		Services:   []model.ServiceBuild{{Name: name, Version: scenarioNew, Image: "sha256:next"}},
+		Migrations: []model.Migration{{Name: "rename", Phase: model.Offline, Service: name}}}
+	planned := &model.Outage{Package: name, Run: id, Stage: model.OutagePlanned, Due: []model.Conversion{{Name: "rename"}},
+		Instances: []model.OutageInstance{{Member: "n1", Service: name, Origin: "sha256:tree", Target: "sha256:next"}}}
+	n1 := model.Member{ID: "n1", Name: "n1", Services: []model.Instance{{Service: name, Image: "sha256:tree"}}}
+	all := slices.Concat(scenarioStagedWith(id, archive), []fsm.Command{
+		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: n1}),
+		fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: id,
+			Members: []model.Progress{{ID: "n1", Service: name, Step: model.StepWaiting}}}),
+		fsm.New(fsm.OpOutagePlan, fsm.OutagePlan{ID: id, Run: 1, Check: model.DataCheck{Final: true}, Outage: planned}),
+	})
+	step := before + len(all)
+	report := func(step int, failure string) fsm.Command {
+		return fsm.New(fsm.OpOutageReport, fsm.OutageReport{Package: name, Step: step, Member: "n1",
+			Results: []fsm.OutageResult{{Service: name, Failure: failure}}})
+	}
+	return append(all,
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseRolling}),
+		fsm.New(fsm.OpOutageMove, fsm.OutageMove{ID: id, Step: step, To: model.OutageHolding}),
+		report(step+1, "drill"),
+		fsm.New(fsm.OpOutageMove, fsm.OutageMove{ID: id, Step: step + 1, To: model.OutageReturning, Failure: "drill"}),
+		report(step+2, ""),
+		fsm.New(fsm.OpOutageMove, fsm.OutageMove{ID: id, Step: step + 2, To: model.OutageReturned}),
+		fsm.New(fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id}),
+		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: id}),
+	)
+}

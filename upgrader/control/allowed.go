@@ -46,13 +46,35 @@ func refuseInMaintenance(p ledger.Picture) error {
 }
 
 func reversible(p ledger.Picture) (changes bool, err error) {
+	if changes, err = revertible(p); !changes || err != nil {
+		return changes, err
+	}
+	return true, report.RefuseUndo(p)
+}
+
+// reversibleAfterRestore is reversible for a rollback that runs no undo.
+func reversibleAfterRestore(p ledger.Picture) (changes bool, err error) {
+	up := p.Upgrade
+	switch {
+	case up.Outage.Active():
+		return false, model.Problemf(model.Conflict, "the outage of %s is in progress, so its data cannot have been restored: "+
+			"wait for its end, or leave --ignore %s out", up.Archive.Service, model.IgnoreData)
+	case !up.Outage.BarsRollback() && !up.Completed:
+		return false, model.Problemf(model.Conflict, "--ignore %s has no effect, because no offline migration has begun: leave it out",
+			model.IgnoreData)
+	}
+	return revertible(p)
+}
+
+// revertible is the part of reversible that is about the hosts, and not about the data.
+func revertible(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
 	switch {
 	case up.Phase == model.PhaseReverting || up.Rollback != "":
 		return false, nil
 	case up.NoReturn != nil:
 		return false, report.RefuseRollback(p)
-	case up.Runs == 0:
+	case up.Runs == 0 && up.Outage == nil:
 		return false, model.Problemf(model.Conflict, "%s was not started: there is nothing to roll back; `theseus system upgrade unstage` deletes it", kind.Of(up).Name(up.Archive))
 	case up.Completed:
 		return false, report.RefuseCompleted(up)
@@ -85,7 +107,7 @@ func removable(p ledger.Picture) error {
 	if !kind.Of(up).MovesCluster && up.Turn != nil && up.Phase.Status() != "working" {
 		return model.Problemf(model.Conflict, "%s has the turn: wait until it has ended; %s", p.Members[up.Turn.Member].Name, report.Hint(up))
 	}
-	if up.Phase == model.PhaseFinished && up.Rollback != "" {
+	if up.Rollback != "" && (up.Phase == model.PhaseFinished || up.Phase == model.PhaseFailed && up.Outage != nil) {
 		return report.RefuseRollingBack(up)
 	}
 	if up.OfServices() && pass.Unfinalized(up) == "" {

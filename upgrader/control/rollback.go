@@ -11,7 +11,14 @@ import (
 
 // Rollback returns all members to the previous version, unless the upgrade is completed. A repeated
 // call is not an error, and resumes a paused rollback.
-func (s *Service) Rollback(ctx context.Context, by string) error {
+func (s *Service) Rollback(ctx context.Context, by string) error { return s.rollback(ctx, by, false) }
+
+// RollbackRestored is Rollback on an operator's word that a service's data fits its old version. No undo runs.
+func (s *Service) RollbackRestored(ctx context.Context, by string) error {
+	return s.rollback(ctx, by, true)
+}
+
+func (s *Service) rollback(ctx context.Context, by string, restored bool) error {
 	p, err := s.current(ctx)
 	up := p.Upgrade
 	switch {
@@ -22,14 +29,22 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 	case (up.Phase == model.PhaseReverting || up.Rollback != "") && up.Paused != nil:
 		return s.Resume(ctx, by)
 	}
-	if changes, err := reversible(p); !changes || err != nil {
+	check := reversible
+	if restored {
+		check = reversibleAfterRestore
+	}
+	if changes, err := check(p); !changes || err != nil {
 		return err
 	}
 	note := "rollback asked by " + by
 	if !kind.Of(up).MovesCluster {
 		note = "rollback of " + up.Archive.Title() + " asked by " + by
 	}
-	return explainConflict(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: note}), "rolled back")
+	if restored {
+		note += ", with --ignore " + model.IgnoreData
+	}
+	c := fsm.UpgradeRollback{ID: up.ID, By: by, Note: note, Restored: restored}
+	return explainConflict(s.propose(ctx, fsm.OpUpgradeRollback, c), "rolled back")
 }
 
 // The previous version may not read migrated data, so a rollback first undoes the migrations that

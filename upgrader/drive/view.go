@@ -72,6 +72,9 @@ const yielding = "other work"
 
 func (d *Driver) waitKey(p ledger.Picture) string {
 	up := p.Upgrade
+	if up.Outage.Active() { // it waits for nothing else
+		return rollout.WaitKey(up, true)
+	}
 	held := up.Turn == nil && !dispatch.Baking(up) && len(d.held(p)) > 0 // a bake has no deadline anyway
 	if up.Paused == nil && (held || rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "") {
 		return yielding
@@ -112,6 +115,7 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
 		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.Job, Maintenance: p.Maintenance != nil,
 		Estate: p.Estate(), Yields: v.wait == yielding, Absent: d.absences(), Owed: p.ServiceData.Owed,
+		OpenAttempts: p.ServiceData.Attempts,
 	}
 	if p.Upgrade == nil {
 		return s

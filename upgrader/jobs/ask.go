@@ -23,6 +23,9 @@ func (r *Runner) Trigger(ctx context.Context, action, by, reason string) (j mode
 	switch {
 	case err != nil:
 		return j, false, err
+	case last.OfService() != nil && last.OfService().Stage != "":
+		return j, false, model.Problemf(model.Conflict, "%s belongs to the outage of %s, which stops and starts the service: "+
+			"`theseus system upgrade why` shows how to try again", action, last.OfService().Package).About("jobs", last.ID)
 	case last != nil && last.State == model.JobFailed:
 		err = r.propose(ctx, fsm.OpJobTrigger, fsm.JobAsk{ID: last.ID, Note: "triggered by " + by})
 		return r.answer(last.ID, false, err)

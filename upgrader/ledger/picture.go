@@ -77,6 +77,17 @@ func (p Picture) ByID(id string) *model.Upgrade {
 	return nil
 }
 
+// Outages returns the outage of the staged package, and those that earlier packages have left.
+func (p Picture) Outages() []model.Outage {
+	all := slices.Clone(p.ServiceData.Outages)
+	for _, up := range p.Runs() {
+		if up.Outage != nil {
+			all = append(all, *up.Outage)
+		}
+	}
+	return all
+}
+
 // Preparation returns a service's preparation, or the zero value.
 func (p Picture) Preparation(service string) model.Preparation {
 	for _, prep := range p.Preparations {

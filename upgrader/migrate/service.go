@@ -15,6 +15,9 @@ import (
 // otherwise the newest earlier one whose version the hosts still run.
 func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigrate, known bool, err error) {
 	has := func(up *model.Upgrade) bool { return up.OfServices() && up.Archive.Migration(name) != nil }
+	if up := p.Upgrade; has(up) && up.Archive.Migration(name).AtStart {
+		return c, true, refuseAtStart(*up.Archive.Migration(name))
+	}
 	if up := p.Upgrade; has(up) && up.Runs > 0 {
 		c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members, Owed: p.ServiceData.Owed}, name)
 		if !due {
@@ -24,7 +27,7 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 			return c, true, refuseMixed(name)
 		}
 		c.Again = true
-		return c, true, nil
+		return c, true, refuseServing(p, c)
 	}
 	past, err := fsm.Read(r.Records, (*fsm.View).History)
 	if err != nil {
@@ -35,8 +38,11 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 			continue
 		}
 		known = true
+		if m := up.Archive.Migration(name); m.AtStart {
+			return c, true, refuseAtStart(*m)
+		}
 		if c, ok := repeatPast(p, &up, *up.Archive.Migration(name)); ok {
-			return c, true, nil
+			return c, true, refuseServing(p, c)
 		}
 	}
 	switch {
@@ -62,10 +68,35 @@ func repeatPast(p ledger.Picture, up *model.Upgrade, m model.Migration) (c fsm.J
 	return c, len(job.Clusters) > 0
 }
 
+// refuseServing refuses to repeat an offline migration while an instance serves from its data.
+func refuseServing(p ledger.Picture, c fsm.JobMigrate) error {
+	if c.Phase != model.Offline {
+		return nil
+	}
+	var ids []string
+	for id, m := range p.Members {
+		in := m.Instance(c.Service.Service)
+		uses := func(t model.MigrationTarget) bool { return in.InCluster(t.Cluster) }
+		if in != nil && in.Healthy && slices.ContainsFunc(c.Service.Clusters, uses) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return model.Problemf(model.Conflict, "%s is an offline migration, and %s still serves on %s: "+
+		"stop it on every host, run the migration, and start it again", c.Action, c.Service.Service, rollout.Names(ids, p.Members))
+}
+
 func refuseEarly(up *model.Upgrade, name string) error {
 	return model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: "+
 		"`theseus system upgrade progress` shows the progress",
 		name, up.Archive.Title(), report.Ripeness(up.Archive.Migration(name).Phase))
+}
+
+func refuseAtStart(m model.Migration) error {
+	return model.Problemf(model.Conflict, "%s has no run command, because %s converts its data when it starts: "+
+		"stop it on every host, and start it on one first", m.Name, m.Service)
 }
 
 func refuseMixed(name string) error {

@@ -20,6 +20,13 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
 	plan.FromLabel, plan.ToLabel = pass.Labels(up)
 	plan.Steps = append(plan.Steps, migrationSteps(up, model.Expand, "before the first host")...)
+	if names := rollout.Unfinished(up, model.Offline); len(names) > 0 {
+		what := fmt.Sprintf("offline, unless its checks pass: %s stops on all hosts, for the backup and %s; one host starts, then all others",
+			up.Archive.Service, strings.Join(names, ", "))
+		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseMigrating), What: what})
+		plan.Warn = append(plan.Warn, up.Archive.Service+" will be down if an offline migration has work to do, and otherwise rolls as below: "+
+			"`theseus system upgrade check` tells which")
+	}
 	for _, b := range up.Archive.Services {
 		part := pass.Of(up, b.Name)
 		var hosts []string

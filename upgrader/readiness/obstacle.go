@@ -2,7 +2,9 @@ package readiness
 
 import (
 	"context"
+	"slices"
 
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -47,6 +49,8 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Reque
 		return options, nil, err
 	}
 	found = append(found, more...)
+	announced := slices.ContainsFunc(found, func(f model.Finding) bool { return f.Name == model.FindingOutage })
+	options.NoOutage = p.Upgrade != nil && outage.Possible(p.Upgrade) && !announced
 	switch {
 	case e == Everything:
 		found = append(found, c.Migrations(ctx, p, options)...)

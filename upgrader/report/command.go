@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -118,6 +119,9 @@ func CompleteAction(up *model.Upgrade) Action {
 // RollbackAction returns the action that reverts every member.
 func RollbackAction(up *model.Upgrade) Action {
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
+	if warning := outage.UndoWarning(up.Outage); warning != "" {
+		a = actionOf("rollback", "POST", "rollback", "all instances stop, and "+warning, "start")
+	}
 	if rollout.Soaking(up) {
 		a.Until = SoaksUntil(up)
 	} else if rollout.SoaksAtPoint(up) {

@@ -371,6 +371,8 @@ func Ripeness(p model.MigrationPhase) string {
 	switch p {
 	case model.Expand:
 		return "before the first member is upgraded"
+	case model.Offline:
+		return "when all instances of the service have stopped"
 	case model.Migrate:
 		return "when every member runs the new version"
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -84,6 +85,9 @@ func addPasses(params map[string]any, up *model.Upgrade) {
 	}
 	if point := PointOf(up); point != nil {
 		params["point-of-no-return"] = point
+	}
+	if warning := outage.UndoWarning(up.Outage); warning != "" && !up.Completed {
+		params["undo-warning"] = warning
 	}
 	if len(up.ServiceBackups) > 0 {
 		params["service-backups"] = up.ServiceBackups

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/dataplan"
@@ -31,6 +32,7 @@ func serviceDataIssues(p ledger.Picture) (all []model.Finding) {
 			add(silentAttemptText(a), "bring it back; or switch it off, and run `theseus host give-up "+a.Host+"`")
 		}
 	}
+	all = append(all, outageIssues(p)...)
 	for _, o := range p.ServiceData.Owed {
 		if remedy := owedRemedy(p, o); remedy != "" {
 			add(OwedText(o), remedy)
@@ -51,6 +53,9 @@ func serviceDataIssues(p ledger.Picture) (all []model.Finding) {
 
 // owedRemedy returns the next step for an owed migration, or "" if it needs none.
 func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
+	if o.Phase == model.Offline && slices.ContainsFunc(p.Outages(), func(left model.Outage) bool { return left.BarsRollback() }) {
+		return "" // outageIssues names it
+	}
 	for _, up := range p.Runs() {
 		forward := up.Status() == "working" || up.Status() == "finished"
 		pending := !rollout.IsMigrated(up, o.Name) && !rollout.IsDeferred(up, o.Name)

@@ -30,6 +30,8 @@ func working(p ledger.Picture) (api, state string) {
 	}
 	why := Obstructed(up)
 	switch {
+	case up.Outage.Active():
+		return "", "waits for " + outageText(p)
 	case dispatch.Baking(up) && dispatch.AwaitsApproval(up):
 		return "", strings.TrimSuffix("the bake has passed, and the other hosts wait for an approval; "+why, "; ")
 	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed >= dispatch.BakeTime(up.Options):
@@ -81,6 +83,9 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	if w == nil {
 		return nil
 	}
+	if !rollout.UnderWay(up) && up.Phase != model.PhaseFinished && up.Outage.BarsRollback() {
+		w.Choices = outageChoices(p)
+	}
 	if p.NoLeader != "" { // without a leader, no request works and no wait times out
 		return &WaitingFor{What: "a leader; blocked by: " + p.NoLeader, Why: p.NoLeader, Choices: []string{
 			"start the members that are down: a running upgrade then continues automatically", "theseus system ha peers: shows which members answer"}}
@@ -96,6 +101,8 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		w.What += "; blocked by: " + w.Why
 	}
 	switch {
+	case up.Outage.Active():
+		return outageWait(p)
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
 		return undoWait(p)
 	case up.Stop:
@@ -107,8 +114,11 @@ func Waiting(p ledger.Picture) *WaitingFor {
 			w.Choices = w.Choices[:1]
 		}
 	}
-	if !RollbackPossible(p) {
+	if !RollbackPossible(p) || RefuseUndo(p) != nil {
 		w.Choices = slices.DeleteFunc(w.Choices, func(c string) bool { return c == choose.Rollback })
+	}
+	if i := slices.Index(w.Choices, choose.Rollback); i >= 0 {
+		w.Choices[i] = chooseUndo(up)
 	}
 	return w
 }
@@ -176,6 +186,9 @@ func checkingWait(p ledger.Picture) string {
 	up := p.Upgrade
 	if names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs }); names != "" {
 		return kind.Of(up).Check + " on " + names + atMost(up)
+	}
+	if !rollout.DataChecked(up) && !rollout.NeedsBackup(up) {
+		return "the checks of the migrations" + atMost(up)
 	}
 	if service, member := rollout.BackupHost(up, p.Members); service != "" {
 		return "the backup of " + service + " on " + p.Members[member].Name + atMost(up)

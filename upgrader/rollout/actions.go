@@ -85,6 +85,9 @@ func Unselected(u *model.Upgrade) []string {
 
 // failure returns one line with the members and reasons that failed the upgrade.
 func (v Situation) failure() string {
+	if o := v.U.Outage; outageReturned(v) && v.U.Phase == model.PhaseRolling {
+		return o.Failure
+	}
 	why := slices.Concat(v.Apart, v.U.Lost)
 	if v.U.Proof != nil {
 		why = append(why, v.U.Proof.Findings...)
@@ -115,6 +118,9 @@ func (v Situation) failure() string {
 	if v.U.Phase == model.PhaseChecking && allChecked(v) && needsBackup(v) {
 		why = append(why, "no backup could be made within "+Span(Limit(v.U))+v.obstacleSuffix())
 	}
+	if v.U.Phase == model.PhaseChecking && allChecked(v) && len(why) == 0 && !DataChecked(v.whole) {
+		why = append(why, "the checks of the migrations did not end within "+Span(Limit(v.U))+v.obstacleSuffix())
+	}
 	if len(why) == 0 && canaryPending(v) {
 		why = append(why, "the check that "+v.name(v.canary())+" works did not end within "+Span(Limit(v.U))+v.obstacleSuffix())
 	}
@@ -134,13 +140,13 @@ func (v Situation) failure() string {
 		why = append(why, "nothing was reverted: "+NoReturnText(v.U))
 	}
 	switch {
-	case v.U.Phase != model.PhaseChecking:
+	case v.U.Phase != model.PhaseChecking, v.U.Outage.BarsRollback():
 	case v.U.Job != "" || len(v.U.Migrated) > 0:
 		why = append(why, "nothing was restarted, but an expand migration may have changed data")
 	case v.U.Runs == 1:
 		why = append(why, "nothing was changed")
 	}
-	return strings.Join(why, "; ")
+	return strings.Join(why, "; ") + v.outageSuffix()
 }
 
 // grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that

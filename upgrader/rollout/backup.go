@@ -27,5 +27,5 @@ func backupDue(v Situation) bool { return allChecked(v) && needsBackup(v) && !ov
 
 // mayRoll reports whether checks, backup and expand migrations are all done.
 func mayRoll(v Situation) bool {
-	return allChecked(v) && !needsBackup(v) && len(Unfinished(v.U, model.Expand)) == 0
+	return allChecked(v) && DataChecked(v.whole) && !needsBackup(v) && len(Unfinished(v.U, model.Expand)) == 0
 }

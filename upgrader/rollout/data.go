@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -46,7 +47,11 @@ func (v Situation) due() string {
 	return v.nextMigration(model.Expand, model.Migrate)
 }
 
-func expandDue(v Situation) bool  { return allChecked(v) && !needsBackup(v) && v.due() != "" }
+func expandDue(v Situation) bool {
+	unasked := outage.Possible(v.whole) && v.U.DataCheck == nil
+	return allChecked(v) && !unasked && !needsBackup(v) && v.due() != ""
+}
+
 func migrateDue(v Situation) bool { return !v.U.Completed && v.allAtTargetAndIdle() && v.due() != "" }
 
 // contractDue reports whether a migration after the completion may begin. A late member of Theseus catches up before

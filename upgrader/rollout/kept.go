@@ -40,6 +40,9 @@ func unrevertable(v Situation) (names []string) {
 // autoRollback reports whether a failure is to be rolled back automatically, and every member can
 // be reverted.
 func autoRollback(v Situation) bool {
+	if v.U.Outage.BarsRollback() {
+		return false
+	}
 	return v.U.Options.OnFailure == model.OnFailureRollback && v.U.NoReturn == nil && len(unrevertable(v)) == 0
 }
 

@@ -36,7 +36,7 @@ func (s Observed) Seen() lease.Seen {
 // Yields returns the other work that a run waits for, or "". That wait has no deadline, because the other work has one
 // or is an operator's. Only a run whose hosts go beside others gives up on a maintenance before a turn.
 func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
-	if u.Turn != nil || len(e.Runs) < 2 && len(e.Leases()) == 0 {
+	if u.Turn != nil || u.Outage.Active() || len(e.Runs) < 2 && len(e.Leases()) == 0 {
 		return ""
 	}
 	if u.Phase == model.PhaseChecking || u.Phase == model.PhaseVerifying {
@@ -71,7 +71,7 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 // Active reports whether a run has taken a host out, or is about to. A run that is paused, bakes or waits for its
 // window is not active.
 func Active(u *model.Upgrade, now time.Time) bool {
-	if u.Turn != nil || u.Rollback != "" {
+	if u.Turn != nil || u.Rollback != "" || u.Outage.Active() {
 		return true
 	}
 	if u.Status() != "working" || u.Paused != nil || dispatch.Baking(u) {

@@ -46,7 +46,7 @@ func decide(rows []phaseRow, phase model.Phase, v Situation) Action {
 // phases returns the rows for the upgrade as a whole, in priority order. Start reading at
 // ordinaryPhases.
 var phases = sync.OnceValue(func() []phaseRow {
-	return slices.Concat(urgentPhases(), ordinaryPhases(), latePhases(), rollbackPhases())
+	return slices.Concat(outagePhases(), urgentPhases(), ordinaryPhases(), latePhases(), rollbackPhases())
 })
 
 // steps returns the rows for the open turn, in priority order. Start reading at ordinarySteps.

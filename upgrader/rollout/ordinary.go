@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/policy"
 )
@@ -13,12 +14,14 @@ import (
 func ordinaryPhases() []phaseRow {
 	return []phaseRow{
 		{in(model.PhaseChecking), member, "its trial run is pending", trialRunPending, do(Check), ""},
+		{in(model.PhaseChecking), leader, "service: all checks passed, and the package has offline migrations", dataCheckDue, do(AskData), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and this run has no backup", ifMovesCluster(backupDue), do(BackUp), ""},
 		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ifPasses(makesBackup), do(BackUp), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and an expand migration is due", expandDue, migration, ""},
 		{in(model.PhaseChecking), leader, "all checks passed", mayRoll, beginRolling, model.PhaseRolling},
 
 		{in(model.PhaseRolling), leader, "the first member is done, and its canary test is pending", canaryPending, do(Prove), ""},
+		{in(model.PhaseRolling), leader, "service: an outage is planned, and turns may be granted", outageMayBegin, nextStage, ""},
 		{in(model.PhaseRolling), leader, "the hold-after count is reached", holdDue, hold, ""},
 		{in(model.PhaseRolling), leader, "service: another 5% of the soak before the point of no return has passed", soakDue, recordSoak, ""},
 		{in(model.PhaseRolling), leader, "hosts or observers wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
@@ -161,7 +164,7 @@ func (v Situation) holdReached() bool {
 }
 
 // allDone reports whether every participant has finished and no turn is open.
-func allDone(v Situation) bool { return v.turn == nil && v.all(Finished) }
+func allDone(v Situation) bool { return v.turn == nil && v.all(Finished) && !outage.Planned(v.whole) }
 
 // unverified reports whether this member runs the target but has not yet passed a test write and read.
 func unverified(v Situation) bool {

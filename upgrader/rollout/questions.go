@@ -77,6 +77,12 @@ func Proving(u *model.Upgrade) string {
 // with a pending trial run or verification.
 func Awaited(u *model.Upgrade) map[string]bool {
 	ids := map[string]bool{}
+	if u.Outage.Active() {
+		for _, id := range u.Outage.Awaited() {
+			ids[id] = true
+		}
+		return ids
+	}
 	for _, p := range u.Members {
 		checks := u.Phase == model.PhaseChecking && p.Checked != u.Runs
 		verifies := u.Phase == model.PhaseVerifying && !p.Verified

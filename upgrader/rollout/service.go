@@ -57,7 +57,7 @@ func changePass(v Situation) Action {
 // it: the first with a healthy instance. A run that continues an earlier one keeps that run's
 // backup, which predates the first upgraded host.
 func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, member string) {
-	if u.Options.Backup == model.BackupNone || !kind.Of(u).HasPackage {
+	if u.Options.Backup == model.BackupNone || !kind.Of(u).HasPackage || backsUpInOutage(u) {
 		return "", ""
 	}
 	for _, b := range u.Archive.Services {

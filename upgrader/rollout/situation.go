@@ -41,7 +41,8 @@ type Observed struct {
 	Open     bool            // the maintenance window is open
 	Job      *model.Job      // the job named by Upgrade.Job
 
-	Owed []model.OwedMigration // the unfinished migrations of services
+	Owed         []model.OwedMigration // the unfinished migrations of services
+	OpenAttempts []model.Attempt       // at the migrations of services
 
 	// In an upgrade of services, Answered is about the instances of the current pass.
 	Leaders []string          // members whose instances led the service in that survey

@@ -137,7 +137,7 @@ func stoppedIdle(v Situation) bool { return v.U.Stop && v.turn == nil }
 // rollbackMayBegin reports whether a requested rollback can begin: no turn is open, and all migrations are
 // undone.
 func rollbackMayBegin(v Situation) bool {
-	return v.U.Rollback != "" && v.turn == nil && !v.U.Stop && len(v.U.Moved) == 0
+	return v.U.Rollback != "" && v.turn == nil && !v.U.Stop && len(v.U.Moved) == 0 && !v.U.Outage.BarsRollback()
 }
 
 // checksFailed reports whether a trial run found a problem. It waits for all trial runs, so that every problem

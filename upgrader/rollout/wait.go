@@ -23,6 +23,9 @@ const (
 
 // Limit returns the time limit of the current wait.
 func Limit(u *model.Upgrade) time.Duration {
+	if u.Outage.Active() {
+		return outageLimit(u)
+	}
 	switch u.Phase {
 	case model.PhaseChecking:
 		if kind.Of(u).TakesHost { // allow time for the downloads
@@ -67,6 +70,8 @@ func TurnOf(u *model.Upgrade) *model.Progress {
 func WaitKey(u *model.Upgrade, open bool) string {
 	p := TurnOf(u)
 	switch {
+	case u.Outage.Active():
+		return fmt.Sprintf("outage, step %d%s", u.Outage.Step, jobIn(u))
 	case dispatch.Baking(u):
 		return "rolling, the first hosts bake"
 	case kind.Dispatched(u) && u.Phase == model.PhaseRolling && (p != nil || open && u.Paused == nil):
@@ -172,4 +177,6 @@ const (
 const ByItself = "theseus"
 
 // UnderWay reports whether the upgrade has a wait that can time out.
-func UnderWay(up *model.Upgrade) bool { return up.Phase.Status() == "working" || up.Turn != nil }
+func UnderWay(up *model.Upgrade) bool {
+	return up.Phase.Status() == "working" || up.Turn != nil || up.Outage.Active()
+}

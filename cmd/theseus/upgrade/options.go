@@ -18,11 +18,9 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// checkKind refuses service options for a Theseus package, and Theseus-only options for a service package.
+// checkKind refuses the options of services for a package of Theseus.
 func checkKind(o client.RunOptions, it catalog.Item) error {
 	switch services := it.OfServices(); {
-	case services && o.Mode == model.ModeBackground:
-		return errors.New("--mode background has no effect on a service, which has no migrations: leave it out; --hold makes the completion wait for you")
 	case !services && o.On != "":
 		return errors.New("--on is for services, and theseusd is upgraded on every member: leave it out")
 	case !services && o.HealthWait != nil:
@@ -70,12 +68,16 @@ func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o
 	if in.File == nil || o.On == "" && o.MaxUnavailable == "" && o.HealthWait == nil && o.Mode != model.ModeBackground {
 		return nil
 	}
-	it, err := servicesIn(c.Context(), in)
+	it, migrates, err := servicesIn(c.Context(), in)
 	if err != nil {
 		return c.Context().Err() // let the member report the problem with the package
 	}
 	if err := checkKind(o, it); err != nil {
 		return cli.Usage(c, err)
+	}
+	if it.OfServices() && o.Mode == model.ModeBackground && !migrates {
+		return cli.Usage(c, errors.New("--mode background has no effect on a service without a migration of the phase migrate: "+
+			"leave it out; --hold makes the completion wait for you"))
 	}
 	if o.MaxUnavailable == "" {
 		return nil
@@ -95,18 +97,19 @@ func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o
 
 // servicesIn returns a catalog item that lists a package's services and their limits. It leaves checking the
 // signature to the members.
-func servicesIn(ctx context.Context, in *archive.File) (it catalog.Item, err error) {
+func servicesIn(ctx context.Context, in *archive.File) (it catalog.Item, migrates bool, err error) {
 	p, err := staging.OpenContext(ctx, in.File, in.Size, archivefile.DefaultLimits())
 	if err != nil {
-		return it, err
+		return it, false, err
 	}
 	proof, err := p.Proof()
 	if err != nil {
-		return it, err
+		return it, false, err
 	}
 	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
 	for _, b := range facts.Services {
 		it.Services = append(it.Services, catalog.Service{Name: b.Name, Version: b.Version, MaxUnavailable: b.MaxUnavailable})
 	}
-	return it, err
+	migrates = slices.ContainsFunc(facts.Migrations, func(m model.Migration) bool { return m.Phase == model.Migrate })
+	return it, migrates, err
 }

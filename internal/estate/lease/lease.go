@@ -1,6 +1,6 @@
 // Package lease has the rule that decides whether a host may go out of service. It does no I/O.
 //
-// A lease is not a record of its own. It is an open turn, a maintenance or a member's restart, so it cannot outlive its
+// A lease is not a record of its own. It is an open turn, an outage, a maintenance or a member's restart, so it cannot outlive its
 // owner, and it never expires. Package fsm applies the log by this rule: a change of its verdicts needs a new protocol
 // level.
 package lease
@@ -82,6 +82,9 @@ func (e Estate) Leases() (all []Lease) {
 		for _, turn := range up.Turns() {
 			all = append(all, Lease{Host: turn.Member, Run: up})
 		}
+		for _, id := range up.Outage.Hosts() {
+			all = append(all, Lease{Host: id, Run: up})
+		}
 	}
 	for i, m := range e.Maintenances {
 		all = append(all, Lease{Host: m.Member, Maintenance: &e.Maintenances[i]})
@@ -100,6 +103,13 @@ func (e Estate) Of(host string) (Lease, bool) {
 		}
 	}
 	return Lease{}, false
+}
+
+// BarsAttempt reports whether a host is out of service for other work than the outage that a migration's job belongs to.
+func (e Estate) BarsAttempt(host string, j model.Job) bool {
+	l, out := e.Of(host)
+	ownOutage := l.Run != nil && l.Run.ID == j.Migration.Upgrade && l.Run.Outage.Active()
+	return out && !ownOutage
 }
 
 // Disturbed reports whether a host or another of its clusters is out, so that bad health there proves nothing.

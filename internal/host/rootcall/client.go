@@ -106,7 +106,7 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		q.Limit = max(min(q.Limit, time.Until(deadline)), 1)
 	}
 	wait := q.Limit + answerGrace
-	if slices.Contains([]Operation{OpSwitch, OpResume, OpStop, OpStart}, q.Operation) {
+	if slices.Contains([]Operation{OpSwitch, OpResume, OpStop, OpStart, OpOutage}, q.Operation) {
 		wait += limit // the deadline limits only the wait for another switch, so add the time for this switch
 	}
 	conn.SetDeadline(time.Now().Add(wait))

@@ -82,6 +82,12 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Result, err = instance.Run(ctx, local, q.Services[0], q.Image, q.Command)
 	case OpAttempt:
 		a.Attempt, err = attempt.Advance(ctx, local, q.Services[0], q.Image, q.Attempt)
+	case OpOutage:
+		if q.Outage.Step == host.StepCheck {
+			a.Result, err = attempt.Check(ctx, local, q.Services[0], q.Image, q.Outage.Migration)
+		} else {
+			a.Result, err = deploy.OutageStep(ctx, local, q.Services[0], q.Image, q.Outage.Step)
+		}
 	case OpSwitch:
 		a.Result, err = deploy.Switch(ctx, local, q.Services[0], q.Image)
 	case OpResume:

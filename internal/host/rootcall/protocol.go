@@ -29,7 +29,7 @@ const Protocol = 1
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
-// and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt.
+// and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt and outage.
 const HelperLevel = attemptsLevel
 
 const (
@@ -57,6 +57,7 @@ const (
 	OpResume  Operation = "resume"
 	OpPrune   Operation = "prune"
 	OpAttempt Operation = "attempt"
+	OpOutage  Operation = "outage"
 
 	OpStop     Operation = "stop"
 	OpStart    Operation = "start"
@@ -141,6 +142,7 @@ type Request struct {
 	Note   []byte                `json:"note,omitempty"`
 
 	Attempt host.AttemptOrder `json:"attempt,omitzero"`
+	Outage  host.OutageOrder  `json:"outage,omitzero"`
 }
 
 // Response is the helper's answer.

@@ -146,6 +146,16 @@ func (c Client) Advance(ctx context.Context, service, image string,
 	return a.Attempt, err
 }
 
+// TakeStep implements host.Outages.
+func (c Client) TakeStep(ctx context.Context, service, image string, order host.OutageOrder) (host.Result, error) {
+	q := Request{Operation: OpOutage, Image: image, Outage: order}
+	if t, err := c.local.Service(service).Tree(image); err == nil && order.Step == host.StepTry { // the step reports the error
+		q.Limit = records.SwitchLimit(t) + t.Manifest.StartLimit()
+	}
+	a, err := c.onService(ctx, service, q)
+	return a.Result, err
+}
+
 func (c Client) Switch(ctx context.Context, service, image string) (host.Result, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpSwitch, Image: image})
 	return a.Result, err

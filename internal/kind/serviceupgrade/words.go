@@ -19,6 +19,10 @@ func (Answers) Change(a model.Archive, _, from, to string) string {
 }
 
 func (Answers) Start(a model.Archive) string {
+	if len(a.MigrationsOf(model.Offline)) > 0 {
+		return "every host checks " + a.Title() + " first; if an offline migration has work to do, the service will be down " +
+			"on all hosts meanwhile, and otherwise it restarts on one host at a time"
+	}
 	return "every host checks " + a.Title() + " first, then the service restarts on one host at a time, its leader last"
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
@@ -15,7 +16,7 @@ import (
 // A hold is a drop-in with a false condition, so that neither a boot nor a maintainer script starts its unit.
 // Unlike a mask, it also works for a unit file in /etc, and a script that starts the unit does not fail.
 
-const holdText = `# Theseus keeps this unit stopped while its host is out of service, and then deletes this file.
+const holdText = `# Theseus keeps this unit stopped %s, and then deletes this file.
 # To start the unit earlier, delete the file yourself.
 [Unit]
 ConditionPathExists=!%s
@@ -32,31 +33,49 @@ func isHold(file string) bool {
 
 // Hold keeps units from starting until Release is called for the same owner. It stops nothing.
 func Hold(ctx context.Context, owner string, units ...string) error {
+	if err := writeHolds(owner, "while its host is out of service", units); err != nil {
+		return err
+	}
+	return Reload(ctx)
+}
+
+func writeHolds(owner, while string, units []string) error {
 	for _, name := range units {
 		file := holdFile(name, owner)
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return fmt.Errorf("keep %s from starting: %w", name, err)
 		}
-		if err := durable.WriteBytes(file, 0o644, fmt.Appendf(nil, holdText, file)); err != nil {
+		if err := durable.WriteBytes(file, 0o644, fmt.Appendf(nil, holdText, while, file)); err != nil {
 			return fmt.Errorf("keep %s from starting: %w", name, err)
 		}
 	}
-	return Reload(ctx)
+	return nil
 }
 
 // Release ends the holds of an owner. It starts nothing.
 func Release(ctx context.Context, owner string) error {
-	files, err := filepath.Glob(holdFile("*", owner))
-	if err != nil || len(files) == 0 {
+	if some, err := removeHolds("*", owner); err != nil || !some {
 		return err
 	}
+	return Reload(ctx)
+}
+
+// removeHolds deletes the holds that match two patterns, and reports whether there were any.
+func removeHolds(unit, owner string) (some bool, err error) {
+	files := findHolds(unit, owner)
 	for _, file := range files {
 		if err := durable.Remove(file); err != nil {
-			return err
+			return true, err
 		}
 		os.Remove(filepath.Dir(file)) // fails if the unit has other drop-ins
 	}
-	return Reload(ctx)
+	return len(files) > 0, nil
+}
+
+func findHolds(unit, owner string) []string {
+	unit = strings.ReplaceAll(unit, `\`, `\\`)       // systemd writes a hyphen in a name as \x2d
+	files, _ := filepath.Glob(holdFile(unit, owner)) // the pattern is valid
+	return files
 }
 
 // Reload makes systemd read its unit files again.

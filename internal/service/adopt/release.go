@@ -56,6 +56,9 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	if err := attempt.CheckServiceIdle(ctx, s); err != nil {
 		return nil, err
 	}
+	if a, err := s.ReadAdoption(); err == nil && s.Held(a) { // release reports the error
+		return nil, s.RefuseHeld(a)
+	}
 	return release(ctx, s, false, nil)
 }
 

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -37,6 +36,9 @@ const controlWait = time.Minute
 type order struct {
 	ID        string `json:"id"`
 	Migration string `json:"migration"`
+	Checked   bool   `json:"checked,omitempty"`
+	Undo      bool   `json:"undo,omitempty"`
+	Backup    string `json:"backup,omitempty"`
 	Image     string `json:"image"`
 	Member    string `json:"member"`
 	Boot      string `json:"boot"`
@@ -83,7 +85,8 @@ func Advance(ctx context.Context, l records.Local, service, image string,
 	case alive:
 		return ended("an earlier attempt at " + last.Migration + " still runs on this host: wait for its end"), nil
 	}
-	return p.begin(ctx, order{ID: o.ID, Migration: o.Migration, Image: image, Member: l.Member, Boot: records.BootID()})
+	return p.begin(ctx, order{ID: o.ID, Migration: o.Migration, Checked: o.Checked, Undo: o.Undo, Backup: o.Backup,
+		Image: image, Member: l.Member, Boot: records.BootID()})
 }
 
 // ended returns the state of an attempt after which no other may follow by itself.
@@ -91,10 +94,17 @@ func ended(reason string) host.AttemptState {
 	return host.AttemptState{Gone: true, Failure: &model.AttemptFailure{Reason: reason}}
 }
 
+// notStarted returns the state of an attempt that has run no command.
+func notStarted(cause error) host.AttemptState {
+	s := ended("it could not be started: " + cause.Error())
+	s.NotRun = true
+	return s
+}
+
 // begin records an attempt, and starts its supervisor. No other attempt is alive.
 func (p place) begin(ctx context.Context, o order) (host.AttemptState, error) {
 	if _, _, err := p.migration(o); err != nil {
-		return ended("it could not be started: " + err.Error()), nil
+		return notStarted(err), nil
 	}
 	if p.hasSystemd() {
 		o.Unit = UnitOf(p.Name)
@@ -109,7 +119,7 @@ func (p place) begin(ctx context.Context, o order) (host.AttemptState, error) {
 	}
 	if err := p.launch(context.WithoutCancel(ctx), o); err != nil {
 		// If only the answer was lost, the supervisor finds this result and runs nothing.
-		return host.AttemptState{}, disk.WriteJSON(p.file(resultFile), ended("it could not be started: "+err.Error()))
+		return host.AttemptState{}, disk.WriteJSON(p.file(resultFile), notStarted(err))
 	}
 	return host.AttemptState{}, nil
 }
@@ -124,11 +134,26 @@ func (p place) migration(o order) (manifest.Migration, records.Tree, error) {
 	if err != nil {
 		return manifest.Migration{}, t, err
 	}
-	i := slices.IndexFunc(t.Manifest.Migrations, func(m manifest.Migration) bool { return m.Name == o.Migration })
-	if i < 0 {
-		return manifest.Migration{}, t, fmt.Errorf("the tree of %s has no migration %.64q", p.Name, o.Migration)
+	m, declared := t.Manifest.Migration(o.Migration)
+	switch {
+	case !declared:
+		return m, t, fmt.Errorf("the tree of %s has no migration %.64q", p.Name, o.Migration)
+	case o.Undo && m.Undo == "":
+		return m, t, fmt.Errorf("%s has no undo command", m.Name)
 	}
-	return t.Manifest.Migrations[i], t, nil
+	return m, t, nil
+}
+
+// backupDir returns the directory of the backup that an order names.
+func (p place) backupDir(o order) (string, error) {
+	if !records.ValidName.MatchString(o.Backup) {
+		return "", fmt.Errorf("%.64q is not the name of a backup", o.Backup)
+	}
+	dir := p.Backups() + "/" + o.Backup
+	if _, err := os.Lstat(dir); err != nil {
+		return "", fmt.Errorf("the backup is missing: %w", err)
+	}
+	return dir, nil
 }
 
 // observe returns the state of the recorded attempt. alive was read first, so a dead supervisor's files are final.

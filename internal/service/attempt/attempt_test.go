@@ -24,22 +24,25 @@ func TestMigrate_Outcomes(t *testing.T) {
 		"work to do":      {manifest.Migration{Run: `touch "$DIR/done"`, Check: done}, "check run check done"},
 		"work is left":    {manifest.Migration{Run: "true", Check: done}, "check run check retry"},
 		"an error":        {manifest.Migration{Run: "exit 3"}, "run retry"},
-		"no such check":   {manifest.Migration{Run: "true", Check: `"$DIR/none"`}, "check halt"},
+		"no such check":   {manifest.Migration{Run: "true", Check: `"$DIR/none"`}, "check unchanged"},
 		"a signal":        {manifest.Migration{Run: "kill -9 $$"}, "run halt"},
 		"a killed client": {manifest.Migration{Run: `sh -c 'kill -9 $$' && true`}, "run halt"},
 		"the deadline":    {manifest.Migration{Run: "sleep 600", Deadline: time.Millisecond}, "run halt"},
 	} {
 		var got []string
 		env := shell.Env{"DIR=" + t.TempDir()}
-		skipped, failure := migrate(c.m, 5*time.Minute, func(name, line string, limit time.Duration) shell.Outcome {
+		end := migrate(c.m, 5*time.Minute, func(name, line string, limit time.Duration) shell.Outcome {
 			got = append(got, name)
 			return shell.Run(t.Context(), shell.Command{Name: name, Line: line, Timeout: limit, Env: env})
 		})
+		failure := end.Failure
 		switch {
-		case skipped:
+		case end.Skipped:
 			got = append(got, "skipped")
 		case failure == nil:
 			got = append(got, "done")
+		case end.NotRun:
+			got = append(got, "unchanged")
 		case failure.Retry:
 			got = append(got, "retry")
 		default:
@@ -86,5 +89,17 @@ func TestOutput_Bounded(t *testing.T) {
 	}
 	if !strings.HasSuffix(s.Lines[0], "lines of output are left out)") || !strings.HasSuffix(text, "line 1999") {
 		t.Errorf("the lines go from %q to %q", s.Lines[0], s.Lines[len(s.Lines)-1])
+	}
+}
+
+func TestWithoutProgress(t *testing.T) {
+	for failure, want := range map[string]string{
+		"run was interrupted: progress 1 20 progress 2 20":         "run was interrupted",
+		"run failed: ...ess 17 20 progress 18 20 Error: disk full": "run failed: Error: disk full",
+		"run failed: no progress in 5 minutes":                     "run failed: no progress in 5 minutes",
+	} {
+		if got := withoutProgress(failure); got != want {
+			t.Errorf("%q: got %q, want %q", failure, got, want)
+		}
 	}
 }

@@ -102,6 +102,14 @@ func (o *output) readProgress(words []string) {
 	}
 }
 
+// progressLines matches the progress lines that a failure quotes. The quotation may begin in the middle of one.
+var progressLines = lazyregexp.New(`( \.\.\.[progres]* ?\d* ?\d*)?( progress \d+ \d+)+`)
+
+// withoutProgress returns a failure without the progress lines among its last output.
+func withoutProgress(failure string) string {
+	return strings.TrimRight(progressLines.ReplaceAllString(failure, ""), ": ")
+}
+
 func (o *output) lineCount() int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()

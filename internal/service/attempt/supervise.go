@@ -36,7 +36,7 @@ func Supervise(ctx context.Context, root, service, id string) error {
 	}
 	result, err := p.supervise(ctx, o)
 	if err != nil {
-		result = ended("it could not be started: " + err.Error())
+		result = notStarted(err)
 	}
 	return disk.WriteJSON(p.file(resultFile), result)
 }
@@ -59,36 +59,65 @@ func (p place) claim(ctx context.Context, id string) (order, error) {
 }
 
 func (p place) supervise(ctx context.Context, o order) (host.AttemptState, error) {
-	m, tree, err := p.migration(o)
+	c, err := p.commands(ctx, o)
 	if err != nil {
 		return host.AttemptState{}, err
 	}
-	adoption, err := p.ReadFinished()
-	if err != nil {
-		return host.AttemptState{}, err
-	}
-	runner, err := instance.NewRunner(p.Service, adoption.RunAs, o.Member)
-	if err != nil {
-		return host.AttemptState{}, err
-	}
-	stream, err := runner.Stream(ctx, tree.Manifest)
-	if err != nil {
-		return host.AttemptState{}, err
-	}
-	out := newOutput(stream.Secrets())
+	out := newOutput(c.stream.Secrets())
 	ctx, cancel := context.WithCancel(ctx)
 	var tending sync.WaitGroup
 	tending.Go(func() { p.tend(ctx, out, cancel) })
-	skipped, failure := migrate(m, tree.Manifest.Timeout, func(name, line string, limit time.Duration) shell.Outcome {
+	work := migrate
+	if o.Undo {
+		work = undo
+	} else if o.Checked {
+		work = run
+	}
+	end := work(c.Migration, c.checkLimit, func(name, line string, limit time.Duration) shell.Outcome {
 		defer out.endLine()
-		return stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Output: out,
-			Env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}})
+		o := c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Output: out, Env: c.env})
+		o.Failure = withoutProgress(o.Failure)
+		return o
 	})
 	cancel()
 	tending.Wait()
 	s := out.state()
-	s.Gone, s.Skipped, s.Failure = true, skipped, failure
+	s.Gone = true
+	s.Skipped, s.NotRun, s.Failure = end.Skipped, end.NotRun, end.Failure
 	return s, nil
+}
+
+// commands is a migration with the environment of its commands.
+type commands struct {
+	manifest.Migration
+	stream     instance.Stream
+	env        shell.Env
+	checkLimit time.Duration
+}
+
+func (p place) commands(ctx context.Context, o order) (commands, error) {
+	m, tree, err := p.migration(o)
+	if err != nil {
+		return commands{}, err
+	}
+	c := commands{Migration: m, env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}, checkLimit: tree.Manifest.Timeout}
+	if o.Backup != "" {
+		dir, err := p.backupDir(o)
+		if err != nil {
+			return c, err
+		}
+		c.env = append(c.env, "THESEUS_BACKUP="+dir)
+	}
+	adoption, err := p.ReadFinished()
+	if err != nil {
+		return c, err
+	}
+	runner, err := instance.NewRunner(p.Service, adoption.RunAs, o.Member)
+	if err != nil {
+		return c, err
+	}
+	c.stream, err = runner.Stream(ctx, tree.Manifest)
+	return c, err
 }
 
 // tend publishes the output until ctx ends, and calls stop when an operator asks for that.
@@ -122,29 +151,49 @@ func (p place) publish(s host.AttemptState) error {
 // execute runs one command of a migration.
 type execute func(name, line string, limit time.Duration) shell.Outcome
 
-// migrate runs a migration between its two checks. checkLimit limits each check.
-func migrate(m manifest.Migration, checkLimit time.Duration, do execute) (skipped bool, _ *model.AttemptFailure) {
+// migrate runs a migration between its two checks, and returns its end. checkLimit limits each check.
+func migrate(m manifest.Migration, checkLimit time.Duration, do execute) host.AttemptState {
 	if m.Check != "" {
 		before := do("check", m.Check, checkLimit)
 		if before.Failure == "" {
-			return true, nil
+			return host.AttemptState{Skipped: true}
 		}
 		if !answered(before) {
-			return false, &model.AttemptFailure{Reason: "it was not run, because " + before.Failure}
+			end := failed("it was not run, because "+before.Failure, false)
+			end.NotRun = true
+			return end
 		}
 	}
+	return run(m, checkLimit, do)
+}
+
+// run is migrate without the first check.
+func run(m manifest.Migration, checkLimit time.Duration, do execute) host.AttemptState {
 	ran := do("run", m.Run, cmp.Or(m.Deadline, model.DefaultMigrationDeadline))
 	if ran.Failure != "" {
-		return false, &model.AttemptFailure{Reason: ran.Failure, Retry: !ran.CutOff}
+		return failed(ran.Failure, !ran.CutOff)
 	}
 	if m.Check == "" {
-		return false, nil
+		return host.AttemptState{}
 	}
 	after := do("check", m.Check, checkLimit)
 	if after.Failure != "" {
-		return false, &model.AttemptFailure{Reason: "run succeeded, but then " + after.Failure, Retry: answered(after)}
+		return failed("run succeeded, but then "+after.Failure, answered(after))
 	}
-	return false, nil
+	return host.AttemptState{}
+}
+
+// undo is like migrate for the undo command. The check cannot tell the old form of the data from a half-converted one.
+func undo(m manifest.Migration, _ time.Duration, do execute) host.AttemptState {
+	ran := do("undo", m.Undo, cmp.Or(m.Deadline, model.DefaultMigrationDeadline))
+	if ran.Failure != "" {
+		return failed(ran.Failure, !ran.CutOff)
+	}
+	return host.AttemptState{}
+}
+
+func failed(reason string, retry bool) host.AttemptState {
+	return host.AttemptState{Failure: &model.AttemptFailure{Reason: reason, Retry: retry}}
 }
 
 func answered(o shell.Outcome) bool { return !o.NoAnswer && !o.CutOff }

@@ -20,6 +20,8 @@ type Cluster struct {
 	InRun bool
 	// Behind holds the IDs of the hosts with such an instance that lacks the new version, in the run or not.
 	Behind []string
+	// Users holds every instance of the package's services that may use its data.
+	Users []lease.Placed
 }
 
 // Clusters returns the clusters of one service of an upgrade. members is keyed by ID.
@@ -39,6 +41,7 @@ func Clusters(up *model.Upgrade, service string, members map[string]model.Member
 				}
 				row, inRun := rows[model.Progress{ID: m.ID, Service: in.Service}.Key()]
 				c.InRun = c.InRun || inRun
+				c.Users = append(c.Users, lease.Placed{Host: m.ID, Instance: in})
 				if in.Image != b.Image {
 					c.Behind = append(c.Behind, m.ID)
 				}

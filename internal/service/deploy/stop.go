@@ -28,20 +28,28 @@ func Stop(ctx context.Context, l records.Local, name string) (host.Result, error
 	}
 	defer unlock()
 	if v.Intent != nil {
-		return host.Result{}, model.Problemf(model.Conflict, "an interrupted restart of %s is not finished yet", name)
+		return host.Result{}, unfinishedSwitch(name)
 	}
+	return stop(ctx, l, s, v, l.Root == "" && undoIsDue())
+}
+
+func unfinishedSwitch(name string) error {
+	return model.Problemf(model.Conflict, "an interrupted restart of %s is not finished yet", name)
+}
+
+// stop records the stop of a service, and stops it. back is as in a switch. The caller holds the switch lock.
+func stop(ctx context.Context, l records.Local, s records.Service, v records.View, back bool) (host.Result, error) {
 	r, err := instance.NewRunner(s, v.RunAs, l.Member)
 	if err != nil {
 		return host.Result{}, err
 	}
-	back := l.Root == "" && undoIsDue()
 	if err := noteCompanions(ctx, s, &v, records.Intent{Back: back}); err != nil {
 		return host.Result{Failure: err.Error()}, nil
 	}
 	w := switcher{Service: s, Runner: r, from: v.Current, to: v.Current, companions: v.Companions, mayBeDown: v.Stopped || back, back: back}
 	v.Stopped, v.Began, v.Boot = true, time.Now(), records.BootID()
 	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
-		return host.Result{}, fmt.Errorf("record the stop of %s, which was not stopped: %w", name, err)
+		return host.Result{}, fmt.Errorf("record the stop of %s, which was not stopped: %w", s.Name, err)
 	}
 	return w.stopOnly(context.WithoutCancel(ctx)), nil
 }
@@ -96,6 +104,7 @@ func Hold(ctx context.Context, l records.Local, name string) error {
 }
 
 // Start implements host.System. It starts only a service that Stop has stopped, and not during a patch's installation.
+// A service that an outage holds stays stopped.
 func Start(ctx context.Context, l records.Local, name string) (host.Result, error) {
 	s := l.Service(name)
 	_, v, unlock, err := awaitSwitch(ctx, s)
@@ -103,7 +112,7 @@ func Start(ctx context.Context, l records.Local, name string) (host.Result, erro
 		return host.Result{}, err
 	}
 	defer unlock()
-	if !v.Stopped {
+	if !v.Stopped || s.Held(v.Adoption) {
 		return host.Result{}, nil
 	}
 	if installing, err := installer.Running(ctx, l.Root); err != nil {

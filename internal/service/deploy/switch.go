@@ -29,6 +29,9 @@ func Switch(ctx context.Context, l records.Local, name, image string) (host.Resu
 		return host.Result{}, err
 	}
 	defer unlock()
+	if err := s.RefuseHeld(v.Adoption); err != nil {
+		return host.Result{}, err
+	}
 	switch {
 	case v.Intent != nil && v.Intent.To == image:
 		return carryOut(ctx, s, v, true)

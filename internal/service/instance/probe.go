@@ -53,7 +53,7 @@ func Probe(ctx context.Context, l records.Local, name string) (host.Probe, error
 	if err != nil {
 		return host.Probe{}, err
 	}
-	if p, stopped := probeStopped(ctx, v); stopped {
+	if p, stopped := probeStopped(ctx, s, v); stopped {
 		return p, nil
 	}
 	r, err := NewRunner(s, v.RunAs, l.Member)
@@ -156,10 +156,14 @@ func quoteLog(lines []string) string {
 
 // probeStopped returns a fixed probe result for a service that Stop has stopped. The probe commands are not
 // run, because they would only time out.
-func probeStopped(ctx context.Context, v records.View) (p host.Probe, stopped bool) {
+func probeStopped(ctx context.Context, s records.Service, v records.View) (p host.Probe, stopped bool) {
 	if !v.Stopped || v.Unit == "" {
 		return p, false
 	}
 	now, err := unit.Unit{Name: v.Unit, Timeout: records.SystemdLimit}.State(ctx)
-	return host.Probe{Image: v.Current.Image, Reason: "Theseus has stopped it for a patch, reboot or maintenance of its host", Starting: true}, err == nil && now.Down
+	reason := "Theseus has stopped it for a patch, reboot or maintenance of its host"
+	if s.Held(v.Adoption) {
+		reason = "Theseus keeps it stopped for an offline migration"
+	}
+	return host.Probe{Image: v.Current.Image, Reason: reason, Starting: true}, err == nil && now.Down
 }

@@ -27,10 +27,13 @@ const (
 type Migration struct {
 	Name  string               `json:"name"`
 	Phase model.MigrationPhase `json:"phase"`
-	Run   string               `json:"run"`
+	// Run is "" only in the phase offline, for a service that converts its data when it starts.
+	Run string `json:"run"`
 	// Check exits with 0 if nothing is left to do. Without it, the migration runs in every upgrade.
 	Check string `json:"check,omitempty"`
-	// Deadline limits Run in one attempt. 0 means model.DefaultMigrationDeadline.
+	// Undo takes the data of an offline migration back to the old version.
+	Undo string `json:"undo,omitempty"`
+	// Deadline limits Run or Undo in one attempt. 0 means model.DefaultMigrationDeadline.
 	Deadline time.Duration `json:"deadline,omitempty"`
 	// Service is the service whose tree, user and env file the commands get.
 	Service string `json:"service"`
@@ -38,7 +41,30 @@ type Migration struct {
 
 // Record returns the migration as the record of a package lists it.
 func (m Migration) Record() model.Migration {
-	return model.Migration{Name: m.Name, Phase: m.Phase, Deadline: m.Deadline, Service: m.Service}
+	return model.Migration{Name: m.Name, Phase: m.Phase, Deadline: m.Deadline, Service: m.Service,
+		AtStart: m.Run == "", Undo: m.Undo != "", UndoReadsBackup: m.undoReadsBackup()}
+}
+
+func (m Migration) undoReadsBackup() bool { return strings.Contains(m.Undo, "THESEUS_BACKUP") }
+
+// Migration returns the service's migration of that name.
+func (s Service) Migration(name string) (Migration, bool) {
+	i := slices.IndexFunc(s.Migrations, func(m Migration) bool { return m.Name == name })
+	if i < 0 {
+		return Migration{}, false
+	}
+	return s.Migrations[i], true
+}
+
+// StartLimit returns how long the service may take to start, if it may convert its data then.
+func (s Service) StartLimit() time.Duration {
+	limit := s.Timeout
+	for _, m := range s.Migrations {
+		if m.Run == "" {
+			limit = max(limit, cmp.Or(m.Deadline, model.DefaultMigrationDeadline))
+		}
+	}
+	return limit
 }
 
 // MigrationCommand is a command of a migration, with its place in the manifest.
@@ -80,8 +106,8 @@ var (
 	migrationName = lazyregexp.New(`^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$`)
 	// ownJobs are the actions of Theseus's own jobs, which `theseus jobs run` would find first.
 	ownJobs = []string{"backup", "convert-records", model.RestartAction, "verify"}
-	// servingPhases are the phases that a service's migration may have.
-	servingPhases = []model.MigrationPhase{model.Expand, model.Migrate, model.Contract}
+	// phases are those of a service's migrations, in the order in which they run.
+	phases = []model.MigrationPhase{model.Expand, model.Offline, model.Migrate, model.Contract}
 )
 
 // readMigrations adds the migrations in the top level to a manifest, in the order in which they run.
@@ -104,9 +130,8 @@ func (p *parser) readMigrations(s *Source, top block) error {
 		s.Migrations = append(s.Migrations, m)
 		s.MigrationCommands = append(s.MigrationCommands, commands...)
 	}
-	order := model.MigrationPhases()
 	slices.SortStableFunc(s.Migrations, func(a, b Migration) int {
-		return cmp.Compare(slices.Index(order, a.Phase), slices.Index(order, b.Phase))
+		return cmp.Compare(slices.Index(phases, a.Phase), slices.Index(phases, b.Phase))
 	})
 	for i := range s.Services {
 		service := &s.Services[i]
@@ -133,17 +158,26 @@ func (p *parser) migration(item field, services []Service) (m Migration, command
 		if err := m.set(f); err != nil {
 			return m, nil, err
 		}
-		if f.name == "run" || f.name == "check" {
+		if slices.Contains(commandFields, f.name) {
 			commands = append(commands, MigrationCommand{Field: f.name, Text: f.value.Value, Line: f.line})
 		}
 	}
-	for _, name := range []string{"name", "phase", "run"} {
+	required := []string{"name", "phase", "run"}
+	if m.Phase == model.Offline {
+		required = required[:2]
+	}
+	for _, name := range required {
 		if !slices.ContainsFunc(fields, func(f field) bool { return f.name == name }) {
 			return m, nil, field{name: name, line: item.line}.errorf("it is missing: give name, phase and run")
 		}
 	}
 	owner := ownerOf(commands, services)
 	m.Service = owner.Name
+	for _, f := range fields {
+		if err := m.checkOffline(f, owner, services); err != nil {
+			return m, nil, err
+		}
+	}
 	for i := range commands {
 		commands[i].Service = owner.Name
 		if err := p.checkMigrationCommand(commands[i], owner); err != nil {
@@ -151,6 +185,28 @@ func (p *parser) migration(item field, services []Service) (m Migration, command
 		}
 	}
 	return m, commands, nil
+}
+
+// checkOffline refuses a field whose use of the phase offline does not fit the rest of the manifest.
+func (m Migration) checkOffline(f field, owner Service, services []Service) error {
+	switch {
+	case f.name == "undo" && m.Phase != model.Offline:
+		return f.errorf("only the phase offline has undo: remove it, and keep the data readable for the old version")
+	case f.name == "undo" && m.undoReadsBackup() && owner.Commands[Backup] == "":
+		return f.errorf("it names $THESEUS_BACKUP, but %s has no backup command: add one", owner.Name)
+	case f.name != "phase" || m.Phase != model.Offline:
+		return nil
+	}
+	for _, s := range services {
+		if s.Unit == "" {
+			return f.errorf("offline needs systemd to keep %s stopped: give it a unit in place of stop and start", s.Name)
+		}
+		if s.Rollback == model.RollbackUntilLast || s.Rollback == model.RollbackUntilLeader {
+			return f.errorf("offline starts all instances together, so %s cannot have rollback: %s: "+
+				"remove that field, or use never", s.Name, s.Rollback)
+		}
+	}
+	return nil
 }
 
 func (p *parser) checkMigrationCommand(c MigrationCommand, owner Service) error {
@@ -168,14 +224,19 @@ func (p *parser) checkMigrationCommand(c MigrationCommand, owner Service) error 
 	return nil
 }
 
+// commandFields are the fields of a migration that hold commands.
+var commandFields = []string{"run", "check", "undo"}
+
 // hostPath matches a word that is an absolute path.
 var hostPath = lazyregexp.New(`(?:^|[\s"'=;&|(])(/[\w./@+-]+)`)
 
-// ownerOf returns the service that holds the first file which a migration names, or else the first service. The run
-// command counts before the check, and a path below $THESEUS_NEW before any other.
+// ownerOf returns the service that holds the first file which a migration names, or else the first service. The
+// commands count in the order of commandFields, and a path below $THESEUS_NEW before any other.
 func ownerOf(commands []MigrationCommand, services []Service) Service {
 	commands = slices.Clone(commands)
-	slices.SortFunc(commands, func(a, b MigrationCommand) int { return cmp.Compare(b.Field, a.Field) })
+	slices.SortFunc(commands, func(a, b MigrationCommand) int {
+		return cmp.Compare(slices.Index(commandFields, a.Field), slices.Index(commandFields, b.Field))
+	})
 	var inTree, onHost []string
 	for _, c := range commands {
 		inTree = append(inTree, c.NewFiles()...)
@@ -193,13 +254,9 @@ func ownerOf(commands []MigrationCommand, services []Service) Service {
 
 // set reads one field of a migration.
 func (m *Migration) set(f field) error {
-	switch f.name {
-	case "name", "phase", "run", "check", "deadline":
-	case "undo":
-		return f.errorf("only the phase offline has undo, and this version of Theseus supports neither: " +
-			"remove it, and keep the data readable for the old version")
-	default:
-		return f.errorf("a migration has no such field: use one of name, phase, run, check, deadline")
+	known := slices.Concat([]string{"name", "phase"}, commandFields, []string{"deadline"})
+	if !slices.Contains(known, f.name) {
+		return f.errorf("a migration has no such field: use one of %s", strings.Join(known, ", "))
 	}
 	text, err := f.text()
 	if err != nil {
@@ -216,6 +273,8 @@ func (m *Migration) set(f field) error {
 		m.Run = text
 	case "check":
 		m.Check = text
+	case "undo":
+		m.Undo = text
 	case "deadline":
 		m.Deadline, err = time.ParseDuration(text)
 		if err != nil || m.Deadline <= 0 || m.Deadline > maxDeadline {
@@ -237,11 +296,8 @@ func checkMigrationName(f field, name string) error {
 }
 
 func checkPhase(f field, phase model.MigrationPhase) error {
-	if phase == "offline" {
-		return f.errorf("this version of Theseus does not support the phase offline: use expand, migrate or contract")
-	}
-	if !slices.Contains(servingPhases, phase) {
-		return f.errorf("%q is not a phase: use expand, migrate or contract", phase)
+	if !slices.Contains(phases, phase) {
+		return f.errorf("%q is not a phase: use expand, offline, migrate or contract", phase)
 	}
 	return nil
 }
@@ -252,9 +308,11 @@ func formatMigrations(text *bytes.Buffer, all []Migration) {
 		text.WriteString(migrationsField + ":\n")
 	}
 	for _, m := range all {
-		fmt.Fprintf(text, "  - name: %q\n    phase: %q\n    run: %q\n", m.Name, m.Phase, m.Run)
-		if m.Check != "" {
-			fmt.Fprintf(text, "    check: %q\n", m.Check)
+		fmt.Fprintf(text, "  - name: %q\n    phase: %q\n", m.Name, m.Phase)
+		for i, command := range []string{m.Run, m.Check, m.Undo} {
+			if command != "" {
+				fmt.Fprintf(text, "    %s: %q\n", commandFields[i], command)
+			}
 		}
 		if m.Deadline != 0 {
 			fmt.Fprintf(text, "    deadline: %q\n", m.Deadline)

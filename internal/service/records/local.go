@@ -62,6 +62,7 @@ func (s Service) describe() (d host.Service, listed bool) {
 	d.ProbeLimit, d.Threshold, d.Place = m.ProbeLimit(), m.Threshold(), host.Place{Unit: m.Unit, Paths: m.Paths}
 	d.Packaged, d.MaxUnavailable = !v.Current.Baseline && !d.Registered, m.MaxUnavailable
 	d.Fronts = m.Fronts
+	d.Held = s.Held(v.Adoption)
 	d.Recipe = recipes.Of(m)
 	drain := m.Commands[manifest.Drain]
 	d.CustomDrain = drain != "" && drain != recipes.Call+d.Recipe+" drain"

@@ -80,6 +80,8 @@ type State struct {
 	// Companions are the other units that the last switch stopped, or is about to stop.
 	Companions []unit.Companion `json:"companions,omitempty"`
 	Stopped    bool             `json:"stopped,omitempty"` // stopped by System.Stop, and not started since
+	// Origin is the image that ran before the last outage. An undo may lead back to it even after a corrected package.
+	Origin string `json:"origin,omitempty"`
 }
 
 // Intent is a switch that has begun.
@@ -361,6 +363,21 @@ func (t Tree) DebNamed(name string) (deb.Package, bool) {
 // The steps of a switch for a service that systemd runs.
 
 func UnitOf(m manifest.Service) unit.Unit { return unit.Unit{Name: m.Unit, Timeout: m.Timeout} }
+
+// DataHold returns the hold by which an outage keeps the service from starting.
+func (s Service) DataHold() unit.DataHold { return unit.DataHold{Service: s.Name} }
+
+// Held reports whether an outage keeps the service from starting.
+func (s Service) Held(a Adoption) bool { return a.Unit != "" && s.DataHold().Has(a.Unit) }
+
+// RefuseHeld returns an error while an outage keeps the service from starting.
+func (s Service) RefuseHeld(a Adoption) error {
+	if !s.Held(a) {
+		return nil
+	}
+	return host.Refused("%s is kept stopped, because its data may not fit its version: `theseus status` shows the next step; "+
+		"if the cluster is gone, restore the data and delete %s", s.Name, s.DataHold().File("*"))
+}
 
 // BootID identifies this boot of the host.
 func BootID() string {

@@ -70,6 +70,18 @@ func HostPoints() []string {
 	}
 }
 
+// OutagePoints returns the crash points of a host's work in an outage, in order.
+func OutagePoints() []string {
+	return []string{
+		"outage-hold",   // the service is kept from starting
+		"outage-report", // the result of a stage is recorded
+		"outage-stop",   // the service stops
+		"outage-try",    // the first instance starts alone
+		"outage-start",  // the service starts with its companions
+		"outage-recall", // the new version stops, on the way back
+	}
+}
+
 // UndoPoints returns the crash points at which the undo of a host's turn saves its next stage, in order.
 func UndoPoints() []string {
 	return []string{"host-undo-stopping", "host-undo-reinstalling", "host-undo-proving", "host-undo-ended"}

@@ -17,7 +17,7 @@ const Enabled = true
 // SIGKILL. It first writes a line to the file THESEUS_CRASH_LOG, so that a test can tell that the point was
 // reached.
 func Point(name string, effect func() error) error {
-	if !slices.Contains(slices.Concat(Points(), TurnPoints(), HostTurnPoints(), UndoPoints(), HostPoints()), name) {
+	if !slices.Contains(slices.Concat(Points(), TurnPoints(), HostTurnPoints(), UndoPoints(), OutagePoints(), HostPoints()), name) {
 		panic("crash point " + name + " is not in the table")
 	}
 	die(name, "before")

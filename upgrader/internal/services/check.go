@@ -163,14 +163,18 @@ func (a *Agent) backUp(ctx context.Context, t *executor.Task) error {
 		t.SetChecked(nil, []string{fmt.Sprintf("%s: %s; fix the cause, or start with --no-backup", service, made.Failure)})
 		return ctx.Err()
 	}
-	note := fmt.Sprintf("%s: made a backup of %s in %s", a.Self.Name, service, made.Backup)
-	if made.Empty {
-		note = fmt.Sprintf("%s: the backup command of %s succeeded, and left %s empty", a.Self.Name, service, made.Backup)
-	}
+	note := a.Self.Name + ": " + backupText(service, made)
 	t.Outcome = rollout.Action{Op: fsm.OpServiceBackup, Body: fsm.ServiceBackup{ID: up.ID, Member: a.Self.ID,
 		Backup: model.ServiceBackup{Service: service, Member: a.Self.Name, Path: made.Backup, Run: up.Runs},
 		Note:   note}}
 	return nil
+}
+
+func backupText(service string, made host.Result) string {
+	if made.Empty {
+		return fmt.Sprintf("the backup command of %s succeeded, and left %s empty", service, made.Backup)
+	}
+	return fmt.Sprintf("made a backup of %s in %s", service, made.Backup)
 }
 
 // verify probes this host's instances once more, after the last turn.

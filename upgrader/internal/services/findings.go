@@ -56,9 +56,11 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 			each[i] = append(each[i], executor.HeldUp(p, &up, now.Seen(b.Name))...)
 		})
 	}
+	var ofOutage []model.Finding
+	all.Go(func() { ofOutage = a.outageFindings(ctx, p, &up, o) })
 	all.Wait()
 	found = append(slices.Concat(each...), a.unmet(ctx, p.Members, &up, o)...)
-	found = append(found, migrationFindings(p, &up)...)
+	found = slices.Concat(found, migrationFindings(p, &up), ofOutage)
 	return slices.Compact(found)
 }
 
@@ -86,7 +88,8 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now mon
 	for _, issue := range answer.Drift {
 		add(pass.FindingDrift, model.Hard, row.Service+": "+issue, "")
 	}
-	if !answer.Healthy {
+	inOutage := up.Outage.BarsRollback() && up.Outage.Instance(row.ID, row.Service) != nil // the run starts it anew
+	if !answer.Healthy && !inOutage {
 		add(model.IgnoreUnhealthy, model.Soft, row.Service+" is not healthy: "+answer.Reason,
 			"repair it (if this upgrade fixes it, unhealthy hosts are upgraded first)")
 	}

@@ -55,7 +55,7 @@ func placementFindings(p ledger.Picture, up *model.Upgrade, m model.Migration) (
 			what := fmt.Sprintf("no host of %s takes part, so none can run %s", data, m.Name)
 			found = append(found, preflight.Hard(preflight.Migrations, what,
 				"include one of its hosts, or leave the whole cluster out with --on"))
-		case len(outside) > 0 && m.Phase != model.Expand:
+		case len(outside) > 0 && m.Phase != model.Expand && m.Phase != model.Offline:
 			found = append(found, model.Finding{Name: preflight.Migrations, Severity: model.Advice,
 				What: fmt.Sprintf("%s is deferred in %s, because the old version stays on %s",
 					m.Name, data, rollout.Names(outside, p.Members)),

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/dataplan"
@@ -24,6 +26,7 @@ const pathAttempt = "/service/attempt"
 type Migrator struct {
 	*local.Config
 	attempts host.Attempts
+	nudged   chan struct{}
 
 	mu       sync.Mutex
 	troubles map[string]string // by attempt, the last error from the host
@@ -31,7 +34,7 @@ type Migrator struct {
 
 // NewMigrator returns a Migrator that answers other members. Call Run too.
 func NewMigrator(c *local.Config, attempts host.Attempts) *Migrator {
-	m := &Migrator{Config: c, attempts: attempts, troubles: map[string]string{}}
+	m := &Migrator{Config: c, attempts: attempts, nudged: make(chan struct{}, 1), troubles: map[string]string{}}
 	local.Handle(c.Cluster, pathAttempt, m.answerAttempt)
 	return m
 }
@@ -53,19 +56,50 @@ func (m *Migrator) noteTrouble(id string, err error) {
 
 // Run carries out the attempts that the records give to this host, until ctx ends. They go on after that.
 func (m *Migrator) Run(ctx context.Context) error {
-	return jobs.Poll(ctx, m.Poll, m.Log, "follow the migration of a service", m.tend)
+	var busySince time.Time
+	return jobs.Poll(ctx, m.Poll/25, m.Log, "follow the migration of a service", func(ctx context.Context) error {
+		busy, err := m.tend(ctx)
+		pause := m.Poll
+		if !busy {
+			busySince = time.Time{}
+		} else if busySince.IsZero() {
+			busySince = time.Now()
+		}
+		if busy { // a service may be down until the end is seen, so a short attempt is watched closely
+			pause = min(time.Since(busySince)/20, m.Poll)
+		}
+		select {
+		case <-ctx.Done():
+		case <-m.nudged:
+		case <-time.After(pause):
+		}
+		return err
+	})
 }
 
-func (m *Migrator) tend(ctx context.Context) error {
+// Heed has Run start an attempt of this host at once. The main loop calls it after each change of the records.
+func (m *Migrator) Heed(p ledger.Picture) {
+	due := func(a model.Attempt) bool { return a.Member == m.Self.ID && !a.Started }
+	if slices.ContainsFunc(p.ServiceData.Attempts, due) {
+		select {
+		case m.nudged <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// tend advances this host's attempts, and reports whether it has any.
+func (m *Migrator) tend(ctx context.Context) (busy bool, err error) {
 	d, err := fsm.Read(m.Records, (*fsm.View).ServiceData)
 	for _, a := range d.Attempts {
 		if a.Member == m.Self.ID {
+			busy = true
 			failure := m.advance(ctx, a)
 			m.noteTrouble(a.ID, failure)
 			err = errors.Join(err, failure)
 		}
 	}
-	return err
+	return busy, err
 }
 
 // advance starts or observes an attempt, and reports any news.
@@ -77,6 +111,10 @@ func (m *Migrator) advance(ctx context.Context, a model.Attempt) error {
 		}
 	}
 	order := host.AttemptOrder{ID: a.ID, Migration: a.Name, Start: !a.Started, Stop: a.Stop != "", After: a.Lines}
+	order.Undo, order.Checked = a.Undo, a.Checked
+	if a.Backup != "" {
+		order.Backup = path.Base(a.Backup)
+	}
 	s, err := m.attempts.Advance(ctx, a.Service, a.Image, order)
 	if err != nil {
 		return fmt.Errorf("ask for the attempt at %s: %w", a.Name, err)
@@ -88,6 +126,7 @@ func (m *Migrator) advance(ctx context.Context, a model.Attempt) error {
 		Lines: s.Lines, Done: s.Done, Total: s.Total, Gone: s.Gone}
 	if s.Gone {
 		report.Note = m.endText(a, s)
+		report.Unchanged = s.Skipped || s.NotRun
 	}
 	if s.Gone && s.Failure != nil {
 		reason := "on " + m.Self.Name + ", " + s.Failure.Reason
@@ -101,6 +140,8 @@ func (m *Migrator) endText(a model.Attempt, s host.AttemptState) string {
 	switch {
 	case s.Failure != nil:
 		return fmt.Sprintf("failed on %s: %s", m.Self.Name, s.Failure.Reason)
+	case a.Undo:
+		return fmt.Sprintf("%s has taken the data of %s back", m.Self.Name, data)
 	case s.Skipped:
 		return fmt.Sprintf("skipped on %s: its check found nothing to do for %s", m.Self.Name, data)
 	}

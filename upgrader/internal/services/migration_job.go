@@ -21,27 +21,34 @@ import (
 const patiencePolls = 30
 
 // attemptError is a failed attempt as the runner of jobs needs it.
-type attemptError model.AttemptFailure
+type attemptError struct {
+	model.AttemptFailure
+	inOutage bool // the outage decides how it goes on
+}
 
 func (e attemptError) Error() string {
-	if e.Retry {
+	if e.Retry || e.inOutage {
 		return e.Reason
 	}
 	return e.Reason + "; it is not retried automatically, because the database may still be at work"
 }
 
 // Final reports whether the job must wait for an operator.
-func (e attemptError) Final() bool { return !e.Retry }
+func (e attemptError) Final() bool { return !e.Retry || e.inOutage }
 
 // Migrate is the leader's work on a job that it has taken. It has one cluster migrated after another, and returns at
 // the first failed attempt. An attempt that is open already is only watched.
 func (m *Migrator) Migrate(ctx context.Context, taken model.Job) error {
 	w := &jobWatch{Migrator: m, taken: taken, heard: time.Now(), able: time.Now()}
+	pause := m.Poll / 4
+	if taken.OfService().Stage != "" { // the service is down
+		pause = m.Poll / 25
+	}
 	for {
 		if done, err := w.step(ctx); done || err != nil {
 			return err
 		}
-		if err := sleep.OrErr(ctx, m.Poll/4); err != nil {
+		if err := sleep.OrErr(ctx, pause); err != nil {
 			return err
 		}
 	}
@@ -77,7 +84,7 @@ func (w *jobWatch) step(ctx context.Context) (done bool, err error) {
 	case j.Epoch != w.taken.Epoch || j.State != model.JobRunning:
 		return false, jobs.ErrStale
 	case s.Failure != nil:
-		return false, attemptError(*s.Failure)
+		return false, attemptError{*s.Failure, s.Stage != ""}
 	case len(s.Clusters) == 0:
 		return true, nil
 	}
@@ -121,7 +128,7 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 	if err != nil {
 		return err
 	}
-	if up := p.ByID(j.Migration.Upgrade); up != nil && rollout.Resting(up) {
+	if up := p.ByID(j.Migration.Upgrade); up != nil && rollout.Resting(up) && !up.Outage.Active() {
 		w.able = time.Now()
 		return nil
 	}
@@ -129,7 +136,10 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 	cluster := s.Clusters[0].Cluster
 	host, err := w.choose(ctx, p, j)
 	if err == nil {
-		note := fmt.Sprintf("%s migrates %s", host.Name, dataplan.Place(s.Service, cluster))
+		note := fmt.Sprintf("an attempt begins on %s, for %s", host.Name, dataplan.Place(s.Service, cluster))
+		if j.Migration.Undo {
+			note = fmt.Sprintf("the undo begins on %s, for %s", host.Name, dataplan.Place(s.Service, cluster))
+		}
 		err = w.Ledger().Propose(ctx, fsm.OpAttemptBegin,
 			fsm.AttemptBegin{Job: j.ID, Epoch: j.Epoch, Cluster: cluster, Member: host.ID, Note: note})
 	}
@@ -144,7 +154,8 @@ func (w *jobWatch) choose(ctx context.Context, p ledger.Picture, j model.Job) (m
 	s := j.OfService()
 	target := s.Clusters[0]
 	data := dataplan.Place(s.Service, target.Cluster)
-	if late := dataplan.Lagging(*s, target.Cluster, p.Members); len(late) > 0 && j.Migration.Phase != model.Expand {
+	beforeSwitch := j.Migration.Phase == model.Expand || s.Stage != ""
+	if late := dataplan.Lagging(*s, target.Cluster, p.Members); len(late) > 0 && !beforeSwitch {
 		return model.Member{}, fmt.Errorf("it has not begun, because %s is not at %s on %s",
 			data, s.Version, rollout.Names(late, p.Members))
 	}
@@ -152,8 +163,7 @@ func (w *jobWatch) choose(ctx context.Context, p ledger.Picture, j model.Job) (m
 	for _, healthy := range []bool{true, false} {
 		i := slices.IndexFunc(target.Hosts, func(id string) bool {
 			in := p.Members[id].Instance(s.Service)
-			_, out := estate.Of(id)
-			return in != nil && in.Healthy == healthy && !out && w.ask(ctx, id, "") == ""
+			return in != nil && in.Healthy == healthy && !estate.BarsAttempt(id, j) && w.ask(ctx, id, "") == ""
 		})
 		if i >= 0 {
 			return p.Members[target.Hosts[i]], nil

@@ -185,6 +185,9 @@ func (t *turn) pastPoint(ctx context.Context) (bool, error) {
 	if up := p.ByID(t.Upgrade.ID); t.Upgrade.NoReturn != nil || up != nil && up.NoReturn != nil {
 		return true, nil
 	}
+	if in := t.Upgrade.Outage.Instance(t.Self.ID, t.Build.Name); in != nil && t.Upgrade.Outage.Converted() {
+		return in.Origin == t.Row.Image, nil // the old version must not start on converted data
+	}
 	if pass.Rule(t.Upgrade, t.Build.Name) != model.RollbackUntilLeader {
 		return false, nil
 	}

@@ -33,6 +33,7 @@ func New(c *local.Config, mon *monitor.Monitor, repaired func(ctx context.Contex
 func (a *Agent) Work(effect rollout.Effect) executor.Work {
 	return map[rollout.Effect]executor.Work{
 		rollout.Check:   a.check,
+		rollout.AskData: a.askData,
 		rollout.BackUp:  a.backUp,
 		rollout.Verify:  a.verify,
 		rollout.Recheck: a.awaitVerdict,

@@ -17,6 +17,9 @@ import (
 // Tidy cleans up outside of a turn: it resumes an interrupted switch, runs a pending undrain, and removes
 // unused trees. An error of one does not hold up the others.
 func (a *Agent) Tidy(ctx context.Context, s host.Service) error {
+	if s.Held { // its outage runs the pending commands after the start
+		return nil
+	}
 	return errors.Join(a.resume(ctx, s), a.settle(ctx, s.Name), a.prune(ctx, s))
 }
 
@@ -133,6 +136,11 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 	for _, attempt := range p.ServiceData.Attempts {
 		if attempt.Service == s.Name {
 			keep = append(keep, attempt.Image)
+		}
+	}
+	for _, o := range p.Outages() {
+		if in := o.Instance(a.Self.ID, s.Name); in != nil {
+			keep = append(keep, in.Origin, in.Target)
 		}
 	}
 	upgrades := slices.Clone(p.Parked)

@@ -131,6 +131,9 @@ func dataLine(r model.MigrationReport) string {
 		return "data: " + r.What
 	}
 	m := runningMigration(r)
+	if m.Done == 0 && m.Total == 0 { // a service's command need not report a figure
+		return "data: " + m.Name + " runs"
+	}
 	line := fmt.Sprintf("data: %s: %s", m.Name, counts(m.MigrationCount))
 	if m.Total > 0 {
 		line += fmt.Sprintf(", %d %%", m.Percent)

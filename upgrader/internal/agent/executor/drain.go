@@ -39,7 +39,7 @@ func (o *Outage) drainAll(ctx context.Context, services []string) error {
 			if o.only != nil {
 				image = o.only.Build.Image
 			}
-			err = o.excuse(ctx, service, o.awaitPrepared(ctx, service, image))
+			err = o.excuse(ctx, service, o.AwaitPrepared(ctx, service, image))
 		}
 		if err != nil {
 			return err

@@ -53,7 +53,7 @@ func (e *Executor) stageOf(up *model.Upgrade) string {
 		row := up.Member(e.Self.ID)
 		return fmt.Sprint(e.TurnKey(up), row.Step, row.Checked)
 	case up.Phase == model.PhaseChecking, verifiesHosts(up):
-		return fmt.Sprint(up.RunID(), up.Phase, up.ServiceBackups)
+		return fmt.Sprint(up.RunID(), up.Phase, up.ServiceBackups, up.DataCheck != nil)
 	}
 	rows := slices.Clone(up.Members)
 	for i := range rows {
@@ -145,8 +145,7 @@ func (e *Executor) conclude(ctx context.Context, p ledger.Picture, t *Task) erro
 	if t.Outcome.Op == "" {
 		return nil
 	}
-	if recorded := p.Members[e.Self.ID].Services; !reflect.DeepEqual(recorded, e.Monitor.Reported(recorded)) {
-		e.Wake()
+	if !e.Reported(p) {
 		return drive.ErrPending
 	}
 	propose := func() error { return e.Ledger().Propose(ctx, t.Outcome.Op, t.Outcome.Body) }
@@ -159,6 +158,17 @@ func (e *Executor) conclude(ctx context.Context, p ledger.Picture, t *Task) erro
 		return crash.Point(point, propose)
 	}
 	return propose()
+}
+
+// Reported reports whether the record shows the current state of this host's instances. If not, it wakes the main
+// loop, which then writes it.
+func (e *Executor) Reported(p ledger.Picture) bool {
+	recorded := p.Members[e.Self.ID].Services
+	current := reflect.DeepEqual(recorded, e.Monitor.Reported(recorded))
+	if !current {
+		e.Wake()
+	}
+	return current
 }
 
 // explain records why this member's turn or the completion is waiting, so that every member can show it. The

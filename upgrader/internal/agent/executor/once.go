@@ -244,9 +244,9 @@ func (e *Executor) answerOnce(ctx context.Context, c onceCommand) (string, error
 	return r.Failure, cmp.Or(err, ctx.Err())
 }
 
-// awaitPrepared requests a service's prepare command unless it has already run, waits for it, and returns its
+// AwaitPrepared requests a service's prepare command unless it has already run, waits for it, and returns its
 // failure. The request also records that unprepare must run later. image is as in onceCommand.
-func (t *Task) awaitPrepared(ctx context.Context, service, image string) error {
+func (t *Task) AwaitPrepared(ctx context.Context, service, image string) error {
 	want := model.Preparation{Service: service, Image: image, Step: model.PreparationRequested}
 	if in := t.Members[t.Self.ID].Instance(service); in != nil {
 		want.Cluster = in.Cluster

@@ -36,7 +36,7 @@ func TestAwaitPrepared_WhenToRequest(t *testing.T) {
 	checkCases(t, AsIs, func(r *Rig) string {
 		ctx, cancel := context.WithTimeout(r.Ctx, 5*time.Second)
 		defer cancel()
-		waits := errors.Is(outageOf(r).awaitPrepared(ctx, "db", ""), context.DeadlineExceeded)
+		waits := errors.Is(outageOf(r).AwaitPrepared(ctx, "db", ""), context.DeadlineExceeded)
 		return fmt.Sprintf("requested=%t waits=%t announced=%t", len(r.Proposed) > 0, waits, r.Wakes > 0)
 	}, Cases{
 		"no quorum":               {Breaks("propose"), "requested=true waits=false announced=false"},

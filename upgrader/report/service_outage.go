@@ -1,0 +1,132 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/outage"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// This file describes the outage of a service, and the ways out of one that has failed.
+
+// outageText describes the present stage of an active outage, as the object of "waits for".
+func outageText(p ledger.Picture) string {
+	o := p.Upgrade.Outage
+	name, hosts := o.Package, outage.Hosts(outage.Pending(o, p.Members), p.Members)
+	switch {
+	case p.Job != nil && p.Job.Migration.Undo:
+		return fmt.Sprintf("the undo of %s, which %s; %s is down", p.Job.Action, jobText(p.Job, p.Job.Action), name)
+	case p.Job != nil:
+		return fmt.Sprintf("the offline migration %s, which %s; %s is down", p.Job.Action, jobText(p.Job, p.Job.Action), name)
+	case hosts == "":
+		return "the next stage of the outage of " + name
+	}
+	return map[model.OutageStage]string{
+		model.OutageHolding:   hosts + " to prepare the outage of " + name,
+		model.OutageStopping:  name + " to be drained and stopped on " + hosts,
+		model.OutageBackingUp: "the backup on " + hosts + "; " + name + " is down",
+		model.OutageTrying:    "the first new instance of " + name + " to be healthy on " + hosts,
+		model.OutageStarting:  name + " to start and pass its probation on " + hosts,
+		model.OutageRecalling: "the new version of " + name + " to stop on " + hosts,
+		model.OutageReturning: "the old version of " + name + " to start and pass its probation on " + hosts,
+	}[o.Stage]
+}
+
+// outageWait describes the wait of an upgrade whose outage is active.
+func outageWait(p ledger.Picture) *WaitingFor {
+	up, o := p.Upgrade, p.Upgrade.Outage
+	w := &WaitingFor{What: outageText(p), Since: o.Since, Choices: []string{"wait"}}
+	var back []string
+	if !o.Stage.Back() && !rollout.Resting(up) && RollbackPossible(p) && outage.Irreversible(up, p.Members) == "" {
+		back = []string{chooseUndo(up)}
+	}
+	if p.Job != nil {
+		attemptWait(p, w, append([]string{"theseus jobs cancel " + p.Job.ID + ": kills it; the service then stays down"}, back...))
+		return w
+	}
+	w.Choices = append(w.Choices, back...)
+	w.Until, w.Then, w.Timeout = stampAfter(o.Since, rollout.Limit(up)), "the stage fails if it is still waiting", true
+	if w.Why = Obstructed(up); w.Why != "" {
+		w.What += "; blocked by: " + w.Why
+	}
+	if w.Why != "" && up.Wait.Unanswered && o.Converted() {
+		w.Choices[0] = "bring the host back: the outage then continues automatically"
+	}
+	return w
+}
+
+// chooseUndo returns the choice of a rollback, with its cost.
+func chooseUndo(up *model.Upgrade) string {
+	if warning := outage.UndoWarning(up.Outage); warning != "" {
+		return "theseus system upgrade rollback: " + warning
+	}
+	if up.Outage.Converted() {
+		return "theseus system upgrade rollback: the undo commands run, and the old version starts"
+	}
+	return kind.ChoicesOf(up).Rollback
+}
+
+// outageChoices returns the ways out of an outage that waits for an operator.
+func outageChoices(p ledger.Picture) []string {
+	up := p.Upgrade
+	start := "theseus system upgrade start"
+	if p.Cluster.FailedBefore(up.Archive) != "" {
+		start += " --force"
+	}
+	var all []string
+	if p.Job != nil {
+		all = append(all, "theseus jobs log "+p.Job.ID)
+	}
+	all = append(all, start+": tries this package, and keeps the backup",
+		"theseus system upgrade unstage: then upgrade with a corrected package; every instance stays as it is")
+	if !RollbackPossible(p) {
+		return all
+	}
+	if outage.Irreversible(up, p.Members) == "" {
+		all = append(all, chooseUndo(up))
+	}
+	if up.Outage.Converted() {
+		all = append(all, chooseRestored(p))
+	}
+	return all
+}
+
+func chooseRestored(p ledger.Picture) string {
+	from := "a backup"
+	if backups := outage.Backups(p.Upgrade.Outage, p.Members); backups != "" {
+		from = backups
+	}
+	return "theseus system upgrade rollback --ignore " + model.IgnoreData + ": only after you have restored the data from " + from
+}
+
+// RefuseUndo returns an error if a rollback would start the old version on converted data.
+func RefuseUndo(p ledger.Picture) error {
+	up := p.Upgrade
+	why := outage.Irreversible(up, p.Members)
+	if why == "" {
+		return nil
+	}
+	return model.Problemf(model.Conflict, "%s cannot be rolled back, because %s: stop the service, and use %s",
+		runName(up), why, chooseRestored(p))
+}
+
+// outageIssues returns a finding for each outage that keeps a service stopped, or its data in doubt.
+func outageIssues(p ledger.Picture) (all []model.Finding) {
+	add := func(o *model.Outage, remedy string) {
+		all = append(all, model.Finding{Name: model.FindingMigrations, What: outage.Standing(o, p.Members), Remedy: remedy})
+	}
+	for _, o := range p.ServiceData.Outages {
+		if outage.Unfinished(&o, p.Members) {
+			add(&o, "upgrade with a corrected package; or stage one, and run `theseus system upgrade rollback`")
+		}
+	}
+	for _, up := range p.Runs() {
+		if up.Status() != "working" && outage.Unfinished(up.Outage, p.Members) {
+			add(up.Outage, "`theseus system upgrade why` shows the ways out")
+		}
+	}
+	return all
+}
