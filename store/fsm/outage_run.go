@@ -40,7 +40,7 @@ func askForUndo(e entry, u *model.Upgrade, restored bool) {
 	}
 	if u.Phase == model.PhaseStaged {
 		u.Phase, u.Since, u.Started = model.PhaseFailed, e.at, e.at
-		u.Schedule = nil
+		u.Schedule, u.Final = nil, "the outage of an earlier package has failed"
 		u.Runs++
 	}
 }
@@ -68,7 +68,13 @@ func takeOutage(e entry, u *model.Upgrade) error {
 	if err != nil || i < 0 {
 		return err
 	}
-	u.Outage = &d.Outages[i]
+	estate, err := NewView(e.tx).Brief().estate()
+	if err != nil {
+		return err
+	}
+	if outage.Unfinished(&d.Outages[i], estate.Members) { // its instances may have recovered
+		u.Outage = &d.Outages[i]
+	}
 	return changeServiceData(e, func(d *model.ServiceData) error {
 		d.Outages = slices.Delete(d.Outages, i, i+1)
 		return nil

@@ -124,7 +124,7 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 		}
 	}
 	for _, up := range p.Runs() {
-		if up.Status() != "working" && outage.Unfinished(up.Outage, p.Members) {
+		if up.Status() != "working" && up.Phase != model.PhaseFinished && outage.Unfinished(up.Outage, p.Members) {
 			add(up.Outage, "`theseus system upgrade why` shows the ways out")
 		}
 	}

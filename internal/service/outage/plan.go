@@ -122,14 +122,15 @@ func Outsiders(up *model.Upgrade, members map[string]model.Member, due []model.C
 	return ids
 }
 
-// Unfinished reports whether an outage must outlast its upgrade: an instance is held, or has the old version on
-// converted data.
+// Unfinished reports whether an outage must outlast its upgrade: an instance is held, or does not serve the new
+// version from converted data.
 func Unfinished(o *model.Outage, members map[string]model.Member) bool {
 	if o == nil {
 		return false
 	}
 	return slices.ContainsFunc(present(o.Instances, members), func(in model.OutageInstance) bool {
-		old := members[in.Member].Instance(in.Service).Image == in.Origin && in.Origin != in.Target
-		return in.Held || o.Converted() && old
+		now := members[in.Member].Instance(in.Service)
+		old := now.Image == in.Origin && in.Origin != in.Target
+		return in.Held || o.Converted() && (old || !now.Healthy)
 	})
 }

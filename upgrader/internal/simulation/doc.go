@@ -12,6 +12,9 @@
 // The tests TestMigrations play stories of a service's migrations. Their judge, in migration_judge_test.go, requires
 // that two attempts never overlap, and that each phase runs at its time, once for each cluster.
 //
+// The tests TestOutage do the same for an offline migration; the flag -outages sets the seeds of their sweep. The judge, in
+// outage_judge_test.go, requires that a version runs only on data that fits it, and that no write is dropped unasked.
+//
 // # Recorded decisions
 //
 // testdata has a digest for each seed, and a few whole traces. They hold no message text, so a refactoring or a rewording

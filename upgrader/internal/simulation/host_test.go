@@ -36,6 +36,9 @@ func (h fakeHost) with(ctx context.Context, service string, do func(*instance)) 
 		return err
 	}
 	defer h.w.lock()()
+	if time.Now().Before(h.w.helperDown[h.m]) {
+		return errHelperDown
+	}
 	do(h.m.instances[i])
 	return nil
 }
@@ -48,7 +51,7 @@ func (h fakeHost) Services(ctx context.Context) (all []host.Service, err error) 
 	for i, in := range h.m.instances {
 		b := h.w.services[i]
 		all = append(all, host.Service{Name: b.Name, Version: versionOf(in.image), Image: in.image, Kept: in.kept, Installed: slices.Clone(in.installed),
-			Switching: in.intent != "", Timeout: b.Timeout, ProbeLimit: time.Second, Threshold: 1, Commands: b.Commands, MaxUnavailable: b.MaxUnavailable})
+			Held: in.held, Switching: in.intent != "", Timeout: b.Timeout, ProbeLimit: time.Second, Threshold: 1, Commands: b.Commands, MaxUnavailable: b.MaxUnavailable})
 	}
 	return all, nil
 }
@@ -73,6 +76,7 @@ func (h fakeHost) Probe(ctx context.Context, service string) (p host.Probe, err 
 		} else {
 			p.Reason = "no answer"
 			p.StoppedByHand = in.stoppedByHand
+			p.Down = p.Down && !in.held
 		}
 	})
 	return p, err
@@ -98,6 +102,9 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 			}
 		case manifest.Backup:
 			r.Backup = "/backup"
+			if h.w.hasOutages() {
+				r.Backup = h.w.backUp(in)
+			}
 		case manifest.Drain, manifest.Undrain:
 			in.drained = c == manifest.Drain
 		case manifest.Prepare, manifest.Unprepare:
@@ -116,6 +123,9 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 
 func (h fakeHost) Switch(ctx context.Context, service, image string) (host.Result, error) {
 	err := h.with(ctx, service, func(in *instance) {
+		if in.held {
+			h.w.fail("%s switches %s while it is held", h.m.id, service)
+		}
 		h.w.note(h.m.id, "host switch", image)
 		h.w.checkSwitch(in, image)
 		h.w.checkExpanded(in, image)

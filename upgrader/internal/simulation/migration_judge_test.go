@@ -14,8 +14,9 @@ import (
 
 // database is the data of one cluster of the service.
 type database struct {
-	done   map[string]int // by migration, the successes in the current run
-	killed bool           // the last attempt was cut off, and no operator has acted since
+	content                // in the stories of outages
+	done    map[string]int // by migration, the successes in the current run
+	killed  bool           // the last attempt was cut off, and no operator has acted since
 }
 
 // migrationProcess is an attempt on a host. It outlives the daemon, but not a reboot.
@@ -25,6 +26,8 @@ type migrationProcess struct {
 	ends    time.Time
 	failure *model.AttemptFailure
 	gone    bool
+	skipped bool
+	leaves  *content // the result of an offline migration or its undo
 }
 
 // dataWorld is the part of the world that only the stories of migrations have.
@@ -54,6 +57,9 @@ func (w *world) runningMigrations() (running []*migrationProcess) {
 			if p.failure == nil {
 				w.databaseOf(p.on).done[p.order.Migration]++
 			}
+			if p.failure == nil && p.leaves != nil {
+				w.databaseOf(p.on).content = *p.leaves
+			}
 		}
 	}
 	return running
@@ -80,7 +86,9 @@ func (h fakeHost) Advance(ctx context.Context, service, image string,
 			if o.Stop && !p.gone {
 				w.killMigration(p)
 			}
-			s = host.AttemptState{Gone: p.gone, Failure: p.failure}
+			s = host.AttemptState{Gone: p.gone, Skipped: p.skipped, Failure: p.failure}
+		case o.Start && w.hasOutages():
+			w.startConversion(in, o)
 		case o.Start:
 			w.startMigration(in, image, o)
 		default:
@@ -131,7 +139,7 @@ func (w *world) checkAttempt(in *instance, image string, phase model.MigrationPh
 // checkExpanded judges a switch to the new version.
 func (w *world) checkExpanded(in *instance, image string) {
 	w.runningMigrations()
-	forward := w.databases != nil && versionOf(image) == w.Upgrade.Archive.Version
+	forward := w.databases != nil && !w.hasOutages() && versionOf(image) == w.Upgrade.Archive.Version
 	if forward && w.databaseOf(in).done[string(model.Expand)] == 0 {
 		w.fail("%s starts the new version before expand", in.host.id)
 	}

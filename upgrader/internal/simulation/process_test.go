@@ -35,6 +35,7 @@ type process struct {
 	agent     *agent.Agent
 	restarter *restart.Restarter
 	migrator  *servicework.Migrator
+	keeper    *servicework.Keeper
 	rig.Handlers
 
 	// Used only by the main loop.
@@ -72,6 +73,7 @@ func (w *world) boot(m *member) {
 		PackageSources: p.packageSources, PackageStamp: p.packageStamp,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.migrator = servicework.NewMigrator(p.agent.Services.Config, fakeHost{p})
+	p.keeper = servicework.NewKeeper(p.agent.Executor, fakeHost{p})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
 		InContact: func(id string) bool { return p.processOf(id) != nil }, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
@@ -129,7 +131,8 @@ func (p *process) pass() {
 	p.runJobs()
 	picture, _ := p.Look()
 	p.tend(picture)
-	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.maintain, p.runOnce, p.driver.Drive} {
+	p.migrator.Heed(picture)
+	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.maintain, p.keeper.Follow, p.runOnce, p.driver.Drive} {
 		acted, err := duty(p.ctx, picture)
 		if errors.Is(err, drive.ErrNoEffect) {
 			defer p.w.lock()()

@@ -36,6 +36,9 @@ type instance struct {
 
 	stoppedByHand bool
 
+	held    bool // by an outage
+	backups []string
+
 	leads   bool
 	elected time.Time
 	well    time.Time // when it was last seen healthy

@@ -18,6 +18,7 @@ import (
 var effectNames = map[rollout.Effect]string{
 	rollout.Check: "check", rollout.BackUp: "back-up", rollout.Arm: "arm", rollout.Drain: "drain", rollout.Swap: "swap", rollout.Survey: "survey",
 	rollout.Prove: "prove", rollout.Verify: "verify", rollout.Complete: "complete", rollout.Watch: "watch", rollout.Recheck: "recheck", rollout.Confirm: "confirm",
+	rollout.AskData: "ask-data",
 }
 
 // traced reports whether a command is a decision, rather than bookkeeping.

@@ -36,6 +36,7 @@ type world struct {
 	runIDs []string
 
 	dataWorld
+	outageWorld
 
 	// Only a year has these.
 	archive map[string][]*release // by binary
@@ -137,6 +138,9 @@ func (w *world) step() {
 	}
 	for i := range w.services {
 		w.stepService(i)
+	}
+	if w.hasOutages() {
+		w.stepOutage()
 	}
 }
 
