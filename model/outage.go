@@ -56,6 +56,8 @@ type Outage struct {
 	Fresh bool `json:"fresh,omitempty"`
 	// Begun holds the migrations that may have changed data, in their order, until they are undone.
 	Begun []Conversion `json:"begun,omitempty"`
+	// Undone holds those whose undo has succeeded.
+	Undone []Conversion `json:"undone,omitempty"`
 	// Served is set once a new instance may have taken writes, which an undo would drop.
 	Served bool `json:"served,omitempty"`
 	// CutOff is set if an attempt was killed, until an operator acts. The database may still be at work.

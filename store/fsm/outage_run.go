@@ -113,6 +113,9 @@ func endConversion(e entry, a model.Attempt, failure *model.AttemptFailure, unch
 		o := u.Outage
 		o.CutOff = failure != nil && !failure.Retry && !unchanged
 		undone := a.Undo && failure == nil
+		if undone {
+			o.Undone = append(o.Undone, model.Conversion{Name: a.Name, Cluster: a.Cluster})
+		}
 		o.Begun = slices.DeleteFunc(o.Begun, func(c model.Conversion) bool {
 			same := c.Name == a.Name && c.Cluster == a.Cluster
 			return undone && same || unchanged && c.Attempt == a.ID

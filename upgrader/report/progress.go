@@ -65,7 +65,7 @@ func Migrations(c model.Cluster, up *model.Upgrade, all []model.Job) model.Migra
 			due = append(due, one)
 		}
 	}
-	r.MigrationCount = sumOf(due)
+	r.MigrationCount = sumOf(weighed(up, due))
 	r.State = stateOf(up, due)
 	r.What = describeState(up, r, all, StartCommand(c, up.Archive))
 	if r.State == dataWaiting && isRolledBack(up) {
@@ -158,6 +158,17 @@ func percentOf(done, total int64) int {
 		return 0
 	}
 	return int(done * 100 / total)
+}
+
+// weighed returns the migrations that count for the percentage. A service's manifest may list many that are skipped, or
+// that report no figure, so those do not count once they are done.
+func weighed(up *model.Upgrade, due []model.MigrationProgress) (all []model.MigrationProgress) {
+	for _, m := range due {
+		if !up.OfServices() || m.State != dataDone || m.Total > 0 {
+			all = append(all, m)
+		}
+	}
+	return all
 }
 
 // sumOf combines the progress of several migrations. They run in sequence and report their totals only when
@@ -274,6 +285,8 @@ func doneText(up *model.Upgrade) string {
 	switch {
 	case up.Phase != model.PhaseFinished:
 		return text + "the upgrade continues automatically"
+	case up.Options.Mode == model.ModeBackground && up.OfServices():
+		return text + "the completion waits for an operator: `theseus system upgrade complete`"
 	case up.Options.Mode == model.ModeBackground:
 		return text + "the final check and the completion wait for an operator: `theseus system upgrade complete`"
 	case up.Options.Hold:

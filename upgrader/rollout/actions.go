@@ -146,7 +146,7 @@ func (v Situation) failure() string {
 	case v.U.Runs == 1:
 		why = append(why, "nothing was changed")
 	}
-	return strings.Join(why, "; ") + v.outageSuffix()
+	return v.outagePrefix() + strings.Join(why, "; ")
 }
 
 // grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that
@@ -226,6 +226,7 @@ func (v Situation) rowsToRevert() []string {
 
 func endRollback(v Situation) Action {
 	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + pass.Origin(v.whole)}
+	a.Final += v.undoneSuffix()
 	if !allReverted(v) || v.U.NoReturn != nil {
 		a.Back, a.Final = model.BackFailed, "the rollback to "+pass.Origin(v.whole)+" failed: "+v.failure()
 	}

@@ -107,14 +107,17 @@ func (v Situation) stageFailure() string {
 		return ""
 	}
 	if v.Job != nil {
-		return jobTitle(*v.Job) + " has failed: " + v.Job.Error
+		return fmt.Sprintf("%s has failed (`theseus jobs log %s`): %s", jobTitle(*v.Job), v.Job.ID, v.Job.Error)
 	}
 	pending := outage.Pending(o, v.Members)
 	early := slices.Contains([]model.OutageStage{model.OutageHolding, model.OutageStopping, model.OutageBackingUp}, o.Stage)
 	late := v.Waited >= Limit(v.U)
 	var why []string
-	for _, in := range outage.Failed(o) {
-		why = append(why, v.name(in.Member)+": "+in.Failure)
+	if failed := outage.Failed(o); len(failed) > 0 {
+		why = append(why, v.name(failed[0].Member)+": "+failed[0].Failure)
+		if len(failed) > 1 { // their rows have the reasons, which are mostly the same
+			why = append(why, "it has also failed on "+outage.Hosts(failed[1:], v.Members))
+		}
 	}
 	for _, in := range pending {
 		if early && v.Absent[in.Member] >= outageSilence {
@@ -168,30 +171,33 @@ func ConversionTime(a model.Archive) (longest time.Duration) {
 
 func turnOutageBack(v Situation) Action {
 	why := v.stageFailure()
-	note := "the outage goes back: " + why
+	note := "returning to the old version of " + v.U.Outage.Package
 	switch {
 	case v.U.Rollback != "":
-		note = "the outage goes back, as " + v.U.Rollback + " has asked"
+		note += ", as " + v.U.Rollback + " has asked"
 	case why == "":
-		note = "the outage goes back, because a stop was requested"
+		note += ", because a stop was requested"
+	case v.Job == nil && len(outage.Failed(v.U.Outage)) == 0: // the transcript has other causes already
+		note += ": " + why
 	}
 	return Action{Op: fsm.OpOutageMove, Body: fsm.OutageMove{ID: v.U.ID, Step: v.U.Outage.Step,
 		To: outage.WayBack(v.U.Outage), Failure: why, Note: note}}
 }
 
+// haltOutage fails the run. Its text has the outcome first, and the causes last.
 func haltOutage(v Situation) Action {
 	o := v.U.Outage
-	var why []string
-	if o.Active() && o.Stage.Back() && o.Failure != "" {
-		why = append(why, o.Failure)
+	parts := []string{"it was not rolled back, because " + v.whyNotBack(), outage.Standing(o, v.Members)}
+	if o.Active() && o.Stage.Back() {
+		parts[0] = "the return to the old version did not succeed"
 	}
 	if failure := v.stageFailure(); failure != "" {
-		why = append(why, failure)
+		parts = append(parts, "cause: "+failure)
 	}
-	if !o.Stage.Back() || !o.Active() {
-		why = append(why, "not rolled back, because "+v.whyNotBack())
+	if o.Active() && o.Stage.Back() && o.Failure != "" {
+		parts = append(parts, "cause of the return: "+o.Failure)
 	}
-	final := strings.Join(append(why, outage.Standing(o, v.Members)), "; ")
+	final := strings.Join(parts, "; ")
 	return v.moveTo(model.PhaseFailed, final, string(model.PhaseFailed)+": "+final)
 }
 
@@ -208,12 +214,28 @@ func (v Situation) whyNotBack() string {
 	return "the new version may have taken writes"
 }
 
-// outageSuffix returns the end of the text for a run that fails outside its outage, or "".
-func (v Situation) outageSuffix() string {
+// outagePrefix returns the outcome for a run that fails outside its outage, to go before the cause; or "".
+func (v Situation) outagePrefix() string {
 	if !v.U.Outage.BarsRollback() {
 		return ""
 	}
-	return "; " + outage.Standing(v.U.Outage, v.Members)
+	return outage.Standing(v.U.Outage, v.Members) + "; cause: "
+}
+
+// undoneSuffix says what a finished rollback has done to the data, or returns "".
+func (v Situation) undoneSuffix() string {
+	o := v.U.Outage
+	switch {
+	case o == nil || o.Stage != model.OutageReturned:
+		return ""
+	case o.Restored:
+		return ", without an undo"
+	case len(o.Undone) == 0:
+		return ", and no offline migration had begun"
+	case v.U.Asked == "":
+		return ", and the undo of " + outage.Names(o.Undone) + " has run; no new instance had answered"
+	}
+	return ", and the undo of " + outage.Names(o.Undone) + " has run"
 }
 
 func outageJobDue(v Situation) bool {
@@ -229,7 +251,7 @@ func outageJob(v Situation) Action {
 	c := fsm.JobMigrate{Upgrade: v.U.ID, Action: m.Name, Phase: m.Phase, Service: job, By: ByItself,
 		Reason: "the upgrade to " + v.whole.Archive.Title(), Note: m.Name + ": begins, phase offline"}
 	if job.Stage == model.OutageUndoing {
-		c.Reason, c.Note = "the rollback of "+v.whole.Archive.Title(), m.Name+": is to be undone"
+		c.Reason, c.Note = "the rollback of "+v.whole.Archive.Title(), m.Name+": begins its undo"
 	}
 	return Action{Op: fsm.OpJobMigrate, Body: c}
 }
@@ -294,6 +316,8 @@ func PlanOutage(u *model.Upgrade, members map[string]model.Member, expands bool,
 	case len(due) > 0 && u.Options.NoOutage:
 		return FailChecks(u, members, fmt.Sprintf("%s needs an outage that the start did not announce, for %s; "+
 			"start again to accept that", dataplan.Place(u.Archive.Service, due[0].Cluster), outage.Names(due)))
+	case len(due) > 0:
+		c.Note = u.Archive.Service + " will be down for the offline migration " + outage.Names(due)
 	}
 	return Action{Op: fsm.OpOutagePlan, Body: c}
 }
@@ -307,6 +331,6 @@ func OutsidersText(u *model.Upgrade, ids []string, members map[string]model.Memb
 // FailChecks returns the command that fails a run before it has stopped anything.
 func FailChecks(u *model.Upgrade, members map[string]model.Member, why string) Action {
 	v := Look(u, Observed{Members: members})
-	final := why + "; this run has stopped nothing" + v.outageSuffix()
+	final := v.outagePrefix() + why + "; this run has stopped nothing"
 	return v.moveTo(model.PhaseFailed, final, string(model.PhaseFailed)+": "+final)
 }

@@ -36,7 +36,7 @@ If some is left, it is migrated, and the upgrade is not completed.`
 }
 
 func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string) error {
-	if completionChecksData(c, api) {
+	if completionChecksData(c, api) && !ofService(c, api) {
 		a.Tell(nil, "the migrated data is checked first, which may take a while")
 	}
 	var raw json.RawMessage
@@ -72,4 +72,10 @@ func completionChecksData(c *cobra.Command, api *client.Client) bool {
 	var r model.MigrationReport
 	err := api.Progress(c.Context(), &r)
 	return err == nil && r.Mode == model.ModeBackground && len(r.Migrations) > 0
+}
+
+// ofService reports whether the upgrade is known to be that of a service, whose migrations have no final check.
+func ofService(c *cobra.Command, api *client.Client) bool {
+	u, err := api.Upgrade(c.Context(), false)
+	return err == nil && u.OfService()
 }

@@ -92,14 +92,22 @@ func TestOutput_Bounded(t *testing.T) {
 	}
 }
 
-func TestWithoutProgress(t *testing.T) {
-	for failure, want := range map[string]string{
-		"run was interrupted: progress 1 20 progress 2 20":         "run was interrupted",
-		"run failed: ...ess 17 20 progress 18 20 Error: disk full": "run failed: Error: disk full",
-		"run failed: no progress in 5 minutes":                     "run failed: no progress in 5 minutes",
+func TestOutput_CauseOfFailure(t *testing.T) {
+	const failed = "run failed (exit status 1)"
+	for printed, want := range map[string]string{
+		"":                             failed,
+		"progress 1 20\nprogress 2 20": failed,
+		"disk full\nprogress 2 20":     failed + ": disk full",
+		"Traceback:\ndb.DataError: division by zero\nLINE 1: x\n  ^": failed + ": db.DataError: division by zero",
 	} {
-		if got := withoutProgress(failure); got != want {
-			t.Errorf("%q: got %q, want %q", failure, got, want)
+		o := newOutput(nil)
+		o.Write([]byte("ERROR of the check\n"))
+		from := o.lineCount()
+		o.Write([]byte(printed))
+		o.endLine()
+		quoted := strings.TrimSuffix(failed+": "+shell.Excerpt(printed), ": ")
+		if got := o.withCause(quoted, from); got != want {
+			t.Errorf("%q: got %q, want %q", printed, got, want)
 		}
 	}
 }

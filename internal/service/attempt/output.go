@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/scrub"
 )
@@ -102,12 +103,32 @@ func (o *output) readProgress(words []string) {
 	}
 }
 
-// progressLines matches the progress lines that a failure quotes. The quotation may begin in the middle of one.
-var progressLines = lazyregexp.New(`( \.\.\.[progres]* ?\d* ?\d*)?( progress \d+ \d+)+`)
+// namesError matches a line such as the one that names the exception in a traceback.
+var namesError = lazyregexp.New(`^\S*(Error|Exception)\b.*: |\b(ERROR|FATAL)\b|(?i)\berror: |^panic: `)
 
-// withoutProgress returns a failure without the progress lines among its last output.
-func withoutProgress(failure string) string {
-	return strings.TrimRight(progressLines.ReplaceAllString(failure, ""), ": ")
+// causeLines is the number of a command's last lines that are searched for its error.
+const causeLines = 20
+
+// withCause returns a command's failure with one line of its output in place of the quoted end, since the job's log
+// has the rest. That is the last line that names an error, or else the last one. from counts the earlier lines.
+func (o *output) withCause(failure string, from int64) string {
+	s := o.state()
+	own := s.Lines[len(s.Lines)-int(min(s.Count-from, int64(len(s.Lines)), causeLines)):]
+	cause := ""
+	for _, line := range slices.Backward(own) {
+		if namesError.MatchString(line) {
+			cause = line
+			break
+		}
+		if cause == "" && !strings.HasPrefix(line, "progress ") {
+			cause = strings.TrimSpace(line)
+		}
+	}
+	if len(own) == 0 { // the failure quotes nothing
+		return failure
+	}
+	head, _, _ := strings.Cut(failure, ": ")
+	return strings.TrimSuffix(head+": "+shell.Excerpt(cause), ": ")
 }
 
 func (o *output) lineCount() int64 {

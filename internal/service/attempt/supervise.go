@@ -74,9 +74,12 @@ func (p place) supervise(ctx context.Context, o order) (host.AttemptState, error
 		work = run
 	}
 	end := work(c.Migration, c.checkLimit, func(name, line string, limit time.Duration) shell.Outcome {
-		defer out.endLine()
+		from := out.lineCount()
 		o := c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Output: out, Env: c.env})
-		o.Failure = withoutProgress(o.Failure)
+		out.endLine()
+		if o.Failure != "" {
+			o.Failure = out.withCause(o.Failure, from)
+		}
 		return o
 	})
 	cancel()

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -72,7 +74,7 @@ func UndoWarning(o *model.Outage) string {
 	since := "the migration"
 	for _, in := range o.Instances {
 		if in.SavedAt != "" {
-			since = "the backup of " + in.SavedAt
+			since = "the backup of " + timetext.Stored(in.SavedAt).UTC().Format(time.RFC3339)
 		}
 	}
 	return fmt.Sprintf("the undo of %s may drop all writes since %s", Names(o.Begun), since)

@@ -141,7 +141,7 @@ func (m *Migrator) endText(a model.Attempt, s host.AttemptState) string {
 	case s.Failure != nil:
 		return fmt.Sprintf("failed on %s: %s", m.Self.Name, s.Failure.Reason)
 	case a.Undo:
-		return fmt.Sprintf("%s has taken the data of %s back", m.Self.Name, data)
+		return fmt.Sprintf("the undo has succeeded on %s, for %s", m.Self.Name, data)
 	case s.Skipped:
 		return fmt.Sprintf("skipped on %s: its check found nothing to do for %s", m.Self.Name, data)
 	}

@@ -228,6 +228,9 @@ func backgroundAdvice(u client.Upgrade) string {
 	}
 	switch u.Migration.State {
 	case "done":
+		if u.OfService() {
+			return "the data is migrated: theseus system upgrade complete completes the upgrade"
+		}
 		return "the data is migrated: theseus system upgrade complete checks that and completes the upgrade"
 	case dataFailed:
 		return "data: " + u.Migration.What
