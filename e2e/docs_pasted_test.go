@@ -26,6 +26,7 @@ const (
 	patchWalk      = "tutorials/patch.md"
 	estateWalk     = "tutorials/estate.md"
 	undoWalk       = "tutorials/bad-update.md"
+	shopWalk       = "tutorials/shop.md"
 	auditWalk      = "audit.md#Answer an auditor"
 	installCluster = "install.md#Set up a cluster"
 	installDeb     = "install.md#From a deb or rpm"
@@ -136,7 +137,7 @@ func goCaches(t *testing.T) (env []string) {
 // Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
 	listed := []string{quickstart, serviceWalk, patchWalk, estateWalk, undoWalk, auditWalk, installCluster, installDeb, installAnsible, inContainers}
-	listed = append(listed, readmeSelf, readmeServices)
+	listed = append(listed, shopWalk, readmeSelf, readmeServices)
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}

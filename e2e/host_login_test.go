@@ -48,7 +48,14 @@ func (l hostLab) walk(page, number string) {
 // walkOn uses a terminal that cannot redraw, because the manual shows the progress of a run line by line.
 func (l hostLab) walkOn(h *lab.Host, page, number string) {
 	l.t.Helper()
-	pasteBlocks(l.t, "export TERM=dumb "+asOnTerminal+" "+patientCLI, walkStep(l.t, page, number), func(script string) (string, error) {
+	l.walkIn(h, ".", page, number)
+}
+
+// walkIn is like walkOn, in a directory of the host.
+func (l hostLab) walkIn(h *lab.Host, dir, page, number string) {
+	l.t.Helper()
+	before := "cd " + dir + "; export TERM=dumb " + asOnTerminal + " " + patientCLI
+	pasteBlocks(l.t, before, walkStep(l.t, page, number), func(script string) (string, error) {
 		check(l.t, os.WriteFile(l.shared("pasted"), []byte(script), 0o644))
 		out, err := h.Login(testContext(l.t), "sudo sh -eu /share/pasted").CombinedOutput()
 		return lab.Screen(string(out)), err

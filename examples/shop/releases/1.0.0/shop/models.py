@@ -1,0 +1,13 @@
+from django.db import models
+
+
+class Order(models.Model):
+    item = models.TextField()
+    price = models.DecimalField(max_digits=9, decimal_places=2)
+
+    @classmethod
+    def place(cls, name, price):
+        return cls.objects.create(item=name, price=price)
+
+    def __str__(self):
+        return f"{self.item} {self.price}"
