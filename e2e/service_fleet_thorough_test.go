@@ -86,13 +86,14 @@ func fromDebian(t *testing.T, names ...string) (p debianPackages) {
 	return p
 }
 
-// fromCondaForge installs a package of conda-forge and returns the directory of its programs.
-func fromCondaForge(t *testing.T, spec string) string {
+// fromCondaForge installs packages of conda-forge and returns the directory of their programs.
+func fromCondaForge(t *testing.T, specs ...string) string {
 	if _, err := exec.LookPath("micromamba"); err != nil {
-		t.Fatalf("this test takes %s from conda-forge: install micromamba, and put it on the PATH", spec)
+		t.Fatalf("this test takes %s from conda-forge: install micromamba, and put it on the PATH", specs)
 	}
 	dir := filepath.Join(t.TempDir(), "env")
-	must[string](t)(lab.Output(testContext(t), "/", os.Environ(), "micromamba", "create", "-y", "-p", dir, "-c", "conda-forge", spec))
+	args := append([]string{"create", "-y", "-p", dir, "-c", "conda-forge"}, specs...)
+	must[string](t)(lab.Output(testContext(t), "/", os.Environ(), "micromamba", args...))
 	return filepath.Join(dir, "bin")
 }
 
