@@ -235,7 +235,8 @@ func New(c Config) *Upgrader {
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell})
 	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
-		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, Peers: c.Cluster, Log: c.Log}
+		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, PrometheusUptime: promquery.Uptime,
+		Peers: c.Cluster, Log: c.Log}
 	local.Handle(c.Cluster, hosts.PathAlertTest, u.Hosts.AnswerAlertTest)
 	u.Notifier.Hosts = u.Hosts
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,

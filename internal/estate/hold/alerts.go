@@ -151,6 +151,17 @@ func (s Seen) Firing() []model.Alert {
 	return all
 }
 
+// Missing returns the firing series that an answer lacks.
+func (s Seen) Missing(answer []string) (all []model.Alert) {
+	present := seriesOf(answer)
+	for _, one := range s.Series {
+		if one.Since != "" && !slices.ContainsFunc(present, func(other Series) bool { return other.ID == one.ID }) {
+			all = append(all, model.Alert{Series: one.Labels, Since: one.Since})
+		}
+	}
+	return all
+}
+
 // Unknown returns the hold of a source that does not answer, or else one without a Cause.
 func (s Source) Unknown() Hold {
 	if s.Seen.Error == "" {

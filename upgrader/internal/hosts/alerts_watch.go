@@ -67,6 +67,11 @@ func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.S
 		return answerOf(p, source, nil, err)
 	}
 	series, err := s.Prometheus(ctx, server, source.Query)
+	if err != nil {
+		s.silences.note(source.Name)
+	} else {
+		err = s.doubtEnd(ctx, server, source, series)
+	}
 	return answerOf(p, source, series, err)
 }
 

@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -141,6 +142,7 @@ func TestAlerts_AcceptOnlyPresentSeries(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		firing, failure := []string{"old"}, promquery.ErrQuery
 		c.Prometheus = func(context.Context, model.AlertServer, string) ([]string, error) { return firing, failure }
+		c.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return time.Hour, true }
 		q := model.AlertSourceRequest{AlertSource: model.AlertSource{Name: "shop", Query: "ALERTS"}}
 		q.URL = "http://eve:secret@p"
 		_, err := c.SetAlertSource(t.Context(), q, "eve")
@@ -163,4 +165,45 @@ func TestAlerts_AcceptOnlyPresentSeries(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAlerts_RestartEndsNoSeries(t *testing.T) {
+	const unknown = -1
+	for name, one := range map[string]struct {
+		uptime   time.Duration
+		silent   bool // the server has not answered once
+		firedFor time.Duration
+		holds    bool
+	}{
+		"restarted":                     {time.Minute, true, time.Hour, true},
+		"restarted between two queries": {time.Minute, false, time.Hour, true},
+		"restarted long ago":            {restartGrace, false, time.Hour, false},
+		"fired only since the restart":  {5 * time.Minute, false, time.Minute, false},
+		"only the network has failed":   {24 * time.Hour, true, time.Hour, false},
+		"another server, after a gap":   {unknown, true, time.Hour, true},
+		"another server, without a gap": {unknown, false, time.Hour, false},
+	} {
+		inCluster(t, fsm.Level, func(c *cluster) {
+			var failure error
+			c.Prometheus = func(context.Context, model.AlertServer, string) ([]string, error) { return nil, failure }
+			c.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) {
+				return one.uptime, one.uptime != unknown
+			}
+			q := model.AlertSourceRequest{AlertSource: model.AlertSource{Name: "shop", Query: "ALERTS"}}
+			q.URL = "http://p"
+			_, err := c.SetAlertSource(t.Context(), q, "eve")
+			c.ok(err)
+			source := *c.picture().Holds.Source("shop")
+			source.Seen = source.Seen.After(hold.Answer{Series: []string{"ShopDown"}, At: stamp(time.Now().Add(-one.firedFor))})
+			if one.silent {
+				failure = errors.New("connection refused")
+				source.Seen = source.Seen.After(c.askSource(t.Context(), c.picture(), source))
+				failure = nil
+			}
+			seen := source.Seen.After(c.askSource(t.Context(), c.picture(), source))
+			if holds := len(seen.Firing()) > 0; holds != one.holds {
+				t.Errorf("%s: got %+v", name, seen)
+			}
+		})
+	}
 }

@@ -23,6 +23,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
@@ -62,10 +63,13 @@ type Service struct {
 	Restarting func() ([]model.Finding, error)
 	// Prometheus is promquery.Firing.
 	Prometheus func(ctx context.Context, s model.AlertServer, query string) ([]string, error)
-	Peers      peer.Caller
-	Log        *slog.Logger
+	// PrometheusUptime is promquery.Uptime.
+	PrometheusUptime func(context.Context, model.AlertServer) (_ time.Duration, known bool)
+	Peers            peer.Caller
+	Log              *slog.Logger
 
-	proofs proofCache
+	proofs   proofCache
+	silences silences
 }
 
 func (s *Service) ledger() ledger.Ledger {

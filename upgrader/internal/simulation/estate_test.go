@@ -147,6 +147,7 @@ func checkedHosts(p *process) *hosts.Service {
 	s := hostControls(p)
 	s.Agents = p.agent.Hosts()
 	s.Prometheus = p.askPrometheus
+	s.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return time.Hour, true }
 	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
 	return s
 }

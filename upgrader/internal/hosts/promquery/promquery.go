@@ -68,7 +68,7 @@ func Firing(ctx context.Context, s model.AlertServer, query string) (series []st
 	case err != nil:
 		return nil, x.explain(s, err)
 	case a.ErrorType == "bad_data":
-		return nil, fmt.Errorf("%w: %.200s", ErrQuery, plain(scrub.New(scrub.OfURL(s.URL)).Text(a.Error)))
+		return nil, fmt.Errorf("%w: %.200s", ErrQuery, quote(s, a.Error))
 	case a.Status != "success", x.status/100 != 2, a.Data.ResultType == prom.ValNone:
 		return nil, x.explain(s, errors.New("no result"))
 	case a.Data.ResultType != prom.ValVector:
@@ -83,8 +83,8 @@ func Firing(ctx context.Context, s model.AlertServer, query string) (series []st
 			series = append(series, describe(sample.Metric))
 		}
 	}
-	if len(series) == 0 && len(a.Warnings) > 0 {
-		return nil, errors.New(Place(s) + ": it answers with warnings, so series may be missing")
+	if doubt := a.doubt(); len(series) == 0 && doubt != "" {
+		return nil, fmt.Errorf("%s: series may be missing from its answer: %.200s", Place(s), quote(s, doubt))
 	}
 	slices.Sort(series)
 	return slices.Compact(series), nil
@@ -100,6 +100,11 @@ func describe(m prom.Metric) string {
 	return plain(m.String())
 }
 
+// quote returns a server's own text without the secrets of its URL.
+func quote(s model.AlertServer, text string) string {
+	return plain(scrub.New(scrub.OfURL(s.URL)).Text(text))
+}
+
 // plain keeps a server's text on one line, and from looking like an advised command.
 func plain(text string) string {
 	return strings.Map(func(r rune) rune {
@@ -110,10 +115,11 @@ func plain(text string) string {
 	}, text)
 }
 
-// exchange limits the size of an answer, and remembers its status.
+// exchange limits the size of an answer, and remembers its status and date.
 type exchange struct {
 	transport *http.Transport
 	status    int
+	date      string // the server's clock
 }
 
 func newExchange(s model.AlertServer) *exchange {
@@ -129,10 +135,25 @@ func newExchange(s model.AlertServer) *exchange {
 type answer struct {
 	Status, ErrorType, Error string
 	Warnings                 []string
+	IsPartial                bool // VictoriaMetrics's cluster sets it in place of a warning
 	Data                     struct {
 		ResultType prom.ValueType
 		Result     json.RawMessage
 	}
+}
+
+// doubt returns why series may be missing from an answer, or "". Prometheus 2.53 also lists hints about a query's
+// style among its warnings.
+func (a answer) doubt() string {
+	if a.IsPartial {
+		return "it is marked as partial"
+	}
+	for _, warning := range a.Warnings {
+		if !strings.HasPrefix(warning, "PromQL info:") {
+			return cmp.Or(warning, "it has a warning")
+		}
+	}
+	return ""
 }
 
 // ask posts a query. It repeats the query with GET if a proxy allows no POST.
@@ -168,6 +189,7 @@ func (x *exchange) send(ctx context.Context, method string, u *url.URL, form str
 	}
 	defer resp.Body.Close()
 	x.status = resp.StatusCode
+	x.date = resp.Header.Get("Date")
 	return io.ReadAll(http.MaxBytesReader(nil, resp.Body, answerLimit))
 }
 

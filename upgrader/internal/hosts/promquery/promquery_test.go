@@ -67,7 +67,15 @@ func wantAnswer(t *testing.T, s model.AlertServer, query, want string) {
 }
 
 func TestFiring_RealPrometheus(t *testing.T) {
+	began := time.Now()
 	s := startPrometheus(t)
+	uptime, known := Uptime(t.Context(), s)
+	for try := 0; !known && try < 30; try++ { // a busy machine may miss the timeout
+		uptime, known = Uptime(t.Context(), s)
+	}
+	if !known || uptime > time.Since(began) {
+		t.Errorf("after %v its uptime is %v, %v", time.Since(began), uptime, known)
+	}
 	for query, want := range map[string]string{
 		`ALERTS{alertstate="firing"}`: "[ShopDown] <nil>",
 		`ALERTS{severity="none"}`:     "[] <nil>",
@@ -92,11 +100,17 @@ func TestFiring_RealPrometheus(t *testing.T) {
 	}
 }
 
+func emptyAnswer(field string) string {
+	return `{"status":"success",` + field + `,"data":{"resultType":"vector","result":[]}}`
+}
+
 func TestFiring_OtherAnswers(t *testing.T) {
 	for want, body := range map[string]string{
-		"as Prometheus does": "<h1>Log in</h1>" + promserver.Password,
-		"exceeds 1 MiB":      strings.Repeat(" ", answerLimit+1),
-		"may be missing":     `{"status":"success","warnings":["partial"],"data":{"resultType":"vector","result":[]}}`,
+		"as Prometheus does":                       "<h1>Log in</h1>" + promserver.Password,
+		"exceeds 1 MiB":                            strings.Repeat(" ", answerLimit+1),
+		"missing from its answer: a store is down": emptyAnswer(`"warnings":["PromQL info: a hint","a store is down"]`),
+		"it is marked as partial":                  emptyAnswer(`"isPartial":true`),
+		"[] <nil>":                                 emptyAnswer(`"warnings":["PromQL info: metric might not be a counter"]`),
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, body) }))
 		wantAnswer(t, model.AlertServer{URL: server.URL}, "ALERTS", want)
