@@ -100,7 +100,7 @@ func TestPatroni_HarmlessPatches(t *testing.T) {
 // rejectWrites is a script of sed. With it HAProxy passes its probe and checks its servers, but passes no writer on.
 const rejectWrites = `"/^listen writes/a tcp-request content reject"`
 
-// The sections for PostgreSQL bind only the floating address, and all hosts have the same priority for it.
+// The sections for PostgreSQL bind only the floating address, until the test follows the advice. All hosts have the same priority for it.
 func TestPatroni_DeafHAProxy(t *testing.T) {
 	t.Parallel()
 	l := newPatroniLab(t, builder.SmallPatroniRoot)
@@ -113,12 +113,17 @@ func TestPatroni_DeafHAProxy(t *testing.T) {
 		}
 	}
 	standbys := l.others(holder)
+	wantWords(t, l.on(standbys[0], "theseus service test haproxy -o table"), "add 'bind 127.0.0.1:5000' to the section 'writes'")
+	for _, h := range standbys {
+		l.on(h, `sed -i "/^listen writes/a bind 127.0.0.1:5000" /etc/haproxy/haproxy.cfg; systemctl restart haproxy`)
+		l.awaitOn(h, "theseus service test haproxy -o table | grep 'a login at 127.0.0.1:5000 works'")
+	}
 	check(t, l.apt.Rebuild(testContext(t), "haproxy", "deaf", addFile("usr/lib/systemd/system/haproxy.service.d/new.conf", "[Service]",
 		"ExecStartPre=/bin/cp /etc/haproxy/haproxy.cfg /run/deaf.cfg", "ExecStartPre=/bin/sed -i "+rejectWrites+" /run/deaf.cfg",
 		"ExecStart=", "ExecStart=/usr/sbin/haproxy -Ws -f /run/deaf.cfg")))
 	l.withClients(func() {
 		out := l.theseus(7, patchNow+" --bake 1s --health-wait 1m --first "+standbys[0].Name)
-		wantWords(t, out, "through this host", "the host is healthy again")
+		wantWords(t, out, "127.0.0.1:5000", "the host is healthy again")
 	})
 	l.wantWithheld("haproxy")
 
@@ -142,7 +147,7 @@ func TestPatroni_CrashesInBake(t *testing.T) {
 	check(t, l.apt.Rebuild(testContext(t), "haproxy", "a", "true"))
 	wait := l.begin(l.Hosts[0], strings.Fields(patchNow+" --first n2 --bake 1h")...)
 	l.awaitNewestRun(model.RunBaking)
-	wantWords(t, l.on(first, "theseus service test haproxy -o table"), "a login through this host at 192.0.2.100:5000 works")
+	wantWords(t, l.on(first, "theseus service test haproxy -o table"), "a login at 192.0.2.100:5000 works")
 	const counted = "find /var/lib/theseus* -name clients-patroni.json | xargs grep '\"count\"'"
 	const crash = "kill -KILL $(head -1 /var/lib/postgresql/orders/postmaster.pid)"
 	for _, harmless := range []string{"reinit --force --wait orders n2", "restart --force orders n2", "switchover --force --candidate n2"} {

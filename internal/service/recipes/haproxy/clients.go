@@ -99,7 +99,7 @@ func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) 
 				return some
 			}
 			if onlyVirtual {
-				attempts = append(attempts, throughThisHost(front, b, checks())...)
+				attempts = append(attempts, untriedOnStandby(front, b))
 			}
 			switch {
 			case !slices.Contains(k.addresses, b.host):
@@ -110,6 +110,12 @@ func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) 
 		}
 	}
 	return attempts
+}
+
+// untriedOnStandby notes that a listener at a virtual address is out of reach while another host has that address.
+func untriedOnStandby(front section, b bind) driver.Attempt {
+	remedy := "add 'bind 127.0.0.1:" + b.port + "' to the section '" + front.name + "' in HAProxy's configuration, and reload HAProxy"
+	return driver.Untried("the section '"+front.name+"' on a host without the virtual address", "", remedy)
 }
 
 // elsewhere marks each failure as one that another host may have caused.

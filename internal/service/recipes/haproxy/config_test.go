@@ -61,3 +61,8 @@ func TestPortAt_AddressFamilies(t *testing.T) {
 		}
 	}
 }
+
+func binding(lines string) (c config) {
+	c.add("file", "listen shop\n bind "+lines)
+	return c
+}

@@ -93,10 +93,7 @@ func drain(ctx context.Context, in *driver.Instance) error {
 	if err := k.hold(ctx, in); err != nil {
 		return err
 	}
-	err = c.whenSettled(ctx, in, held, func() error {
-		_, err := systemctl(ctx, "stop", "--", k.unit)
-		return err
-	})
+	_, err = systemctl(ctx, "stop", "--", k.unit)
 	if err != nil || in.Getenv("ALLOW_OUTAGE") == "yes" {
 		return err
 	}

@@ -8,7 +8,6 @@
 #   CLIENT_URLS     pages of this host that must still answer after an update
 #   KEEPALIVED_UNIT=keepalived.service     or none, to leave keepalived alone
 #   TAKEOVER_SECONDS=10    how long another host may take to serve the addresses
-#   SETTLE_SECONDS=1       how long new clients wait before the addresses move, while others finish
 #   ALLOW_OUTAGE=yes       stop also if none does, or if a peer is down
 #   HAPROXY_CONF, HAPROXY_SOCKET, KEEPALIVED_CONF, VIRTUAL_ADDRESSES, PEERS     in place of what is found
 name: haproxy
