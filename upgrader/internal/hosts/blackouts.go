@@ -83,7 +83,7 @@ func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Bl
 	if err != nil {
 		return b, false, model.Problemf(model.Malformed, "%v", err)
 	}
-	if b.From == "" && old != nil && old.State(now) != model.BlackoutPlanned {
+	if b.From == "" && old != nil && continues(*old, until, now) {
 		from = timetext.Stored(old.From)
 	}
 	typed := b
@@ -105,6 +105,15 @@ func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Bl
 		err = checkHold(p, "a blackout", b.Name, b.On)
 	}
 	return b, true, err
+}
+
+// continues reports whether a request without a beginning means the blackout that has its name: that one is active, or
+// has had the same end. Otherwise the name is reused, and the windows in between were not in a blackout.
+func continues(old hold.Blackout, until, now time.Time) bool {
+	if old.State(now) == model.BlackoutEnded {
+		return until.Equal(timetext.Stored(old.Until))
+	}
+	return old.State(now) == model.BlackoutActive
 }
 
 // checkHold checks the protocol level, the name and the selector of a blackout or a source of alerts.

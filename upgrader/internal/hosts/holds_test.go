@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 func (c *cluster) blackout(on, until string) {
@@ -205,5 +207,22 @@ func TestAlerts_RestartEndsNoSeries(t *testing.T) {
 				t.Errorf("%s: got %+v", name, seen)
 			}
 		})
+	}
+}
+
+func TestPlanBlackout_ReusedName(t *testing.T) {
+	const from, until, later = "2030-01-01T00:00:00Z", "2030-01-03T00:00:00Z", "2030-03-01T00:00:00Z"
+	var p ledger.Picture
+	p.Cluster.Level = fsm.Level
+	p.Holds.Blackouts = []hold.Blackout{{Blackout: model.Blackout{Name: "release", From: from, Until: until}}}
+	for name, c := range map[string]struct{ now, until, want string }{
+		"an active one is prolonged":    {"2030-01-02T00:00:00Z", later, from},
+		"an ended one is applied again": {"2030-02-01T00:00:00Z", until, from},
+		"an ended one's name is reused": {"2030-02-01T00:00:00Z", later, "2030-02-01T00:00:00Z"},
+	} {
+		b, _, err := planBlackout(p, model.Blackout{Name: "release", Until: c.until}, timetext.Stored(c.now))
+		if err != nil || b.From != c.want {
+			t.Errorf("%s: it begins at %s (%v), want %s", name, b.From, err, c.want)
+		}
 	}
 }
