@@ -84,11 +84,43 @@ func (c MigrationCommand) NewFiles() (paths []string) {
 	return paths
 }
 
+// newProgram matches a literal path below $THESEUS_NEW in the place of a program.
+var newProgram = lazyregexp.New(`(?:^|[;&|(\n])\s*(?:exec\s+)?"?\$(?:THESEUS_NEW|\{THESEUS_NEW\})"?(/[\w./@+-]+)"?(?:[\s;&|)<>]|$)`)
+
+// NewPrograms returns those of NewFiles that the command executes.
+func (c MigrationCommand) NewPrograms() (paths []string) {
+	for _, match := range newProgram.FindAllStringSubmatch(c.Text, -1) {
+		paths = append(paths, path.Clean(match[1]))
+	}
+	return paths
+}
+
+// Errorf returns an error that names the command's place in the manifest.
+func (c MigrationCommand) Errorf(text string) error {
+	return field{name: c.Field, line: c.Line}.errorf("%s", text)
+}
+
+// ownVariable matches the use of a variable with Theseus's prefix.
+var ownVariable = lazyregexp.New(`\$\{?(THESEUS_\w+)`)
+
+// checkVariables refuses a mistyped variable. It would be empty, so $THESEUS_NEW/opt/app would name the old version.
+func (c MigrationCommand) checkVariables() error {
+	known := []string{"THESEUS_NEW", "THESEUS_VERSION", "THESEUS_SERVICE", "THESEUS_MEMBER", "THESEUS_ROOT"}
+	if c.Field == "undo" {
+		known = append(known, "THESEUS_BACKUP")
+	}
+	for _, match := range ownVariable.FindAllStringSubmatch(c.Text, -1) {
+		if !slices.Contains(known, match[1]) {
+			return c.Errorf(fmt.Sprintf("this command gets no $%s: use one of %s", match[1], strings.Join(known, ", ")))
+		}
+	}
+	return nil
+}
+
 // Missing returns the error for a file that the command names, and that its service's tree lacks.
 func (c MigrationCommand) Missing(file string) error {
-	return field{name: c.Field, line: c.Line}.errorf(
-		"%s is not among the files of %s in this package: correct the path, or add it to the files field",
-		file, c.Service)
+	return c.Errorf(fmt.Sprintf("%s is not among the files of %s in this package: "+
+		"correct the path, or add it to the files field", file, c.Service))
 }
 
 // Holds reports whether a host path is one of the service's paths, or lies below one.
@@ -210,6 +242,9 @@ func (m Migration) checkOffline(f field, owner Service, services []Service) erro
 }
 
 func (p *parser) checkMigrationCommand(c MigrationCommand, owner Service) error {
+	if err := c.checkVariables(); err != nil {
+		return err
+	}
 	for _, file := range c.NewFiles() {
 		if !owner.reaches(file) {
 			return c.Missing(file)
@@ -219,7 +254,7 @@ func (p *parser) checkMigrationCommand(c MigrationCommand, owner Service) error 
 		return nil
 	}
 	if err := p.check(c.Text); err != nil {
-		return field{name: c.Field, line: c.Line}.errorf("%v", err)
+		return c.Errorf(err.Error())
 	}
 	return nil
 }

@@ -1,14 +1,20 @@
 package pack
 
 import (
+	"bytes"
+	"context"
+	"fmt"
 	"io/fs"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
 )
 
-// checkMigrations refuses a migration that names a file of a service which its tree lacks. A host would find that
+// checkMigrations refuses a migration that names a file which its tree lacks, or cannot execute. A host would find that
 // only when the migration is due.
 func (t *tree) checkMigrations(s manifest.Service, commands []manifest.MigrationCommand) error {
 	for _, c := range commands {
@@ -26,8 +32,52 @@ func (t *tree) checkMigrations(s manifest.Service, commands []manifest.Migration
 				return c.Missing(file)
 			}
 		}
+		for _, program := range c.NewPrograms() {
+			if why := t.cannotExecute(program); why != "" {
+				return c.Errorf(program + " " + why)
+			}
+		}
 	}
 	return nil
+}
+
+// cannotExecute returns why a regular file of the tree cannot be executed, with the remedy; or "".
+func (t *tree) cannotExecute(file string) string {
+	n, there := t.nodes[file[1:]]
+	if !there || !n.mode.IsRegular() {
+		return ""
+	}
+	if n.mode&0o111 == 0 {
+		return "is not executable: run chmod +x on it"
+	}
+	var head bytes.Buffer
+	n.size = min(n.size, 256)
+	_ = n.copy(context.Background(), &head, make([]byte, n.size), func([]byte) error { return nil }) // the build reports it
+	line, _, _ := strings.Cut(head.String(), "\n")
+	if strings.HasPrefix(line, "#!") && strings.HasSuffix(line, "\r") {
+		return "has Windows line ends, so its first line names no program: save it with Unix line ends"
+	}
+	return ""
+}
+
+// oldCodeWarnings describes the migrations that would run a program of the installed version. Before the switch, the
+// service's own paths lead there.
+func oldCodeWarnings(s manifest.Service) (all []string) {
+	for _, m := range s.Migrations {
+		if m.Phase != model.Expand && m.Phase != model.Offline {
+			continue
+		}
+		for _, command := range []string{m.Run, m.Check} {
+			programs := shell.Programs(command)
+			i := slices.IndexFunc(programs, s.Holds)
+			if i >= 0 && !strings.Contains(command, "THESEUS_NEW") {
+				all = append(all, fmt.Sprintf("the migration %s runs %s of the OLD version, which does not know the new "+
+					"migrations: write $THESEUS_NEW%[2]s", m.Name, programs[i]))
+				break
+			}
+		}
+	}
+	return all
 }
 
 // mayHave reports whether the tree has a host path, or a symbolic link on the way to it.

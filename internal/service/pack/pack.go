@@ -81,7 +81,8 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	}
 	for i, t := range trees {
 		source.Services[i].Debs = debsOf(t, trees)
-		for _, text := range []string{debVersionWarning(source.Services[i]), pipeWarning(source.Services[i])} {
+		s := source.Services[i]
+		for _, text := range append(oldCodeWarnings(s), debVersionWarning(s), pipeWarning(s)) {
 			if text != "" && o.Warn != nil {
 				o.Warn(text)
 			}
