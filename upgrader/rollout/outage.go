@@ -187,9 +187,9 @@ func turnOutageBack(v Situation) Action {
 // haltOutage fails the run. Its text has the outcome first, and the causes last.
 func haltOutage(v Situation) Action {
 	o := v.U.Outage
-	parts := []string{"it was not rolled back, because " + v.whyNotBack(), outage.Standing(o, v.Members)}
+	parts := []string{outage.Standing(o, v.Members), "it was not rolled back, because " + v.whyNotBack()}
 	if o.Active() && o.Stage.Back() {
-		parts[0] = "the return to the old version did not succeed"
+		parts[1] = "the return to the old version did not succeed"
 	}
 	if failure := v.stageFailure(); failure != "" {
 		parts = append(parts, "cause: "+failure)

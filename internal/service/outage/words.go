@@ -46,15 +46,21 @@ func Backups(o *model.Outage, members map[string]model.Member) string {
 
 // Standing describes the instances and the data of an outage that waits for an operator.
 func Standing(o *model.Outage, members map[string]model.Member) string {
-	var parts []string
-	var held []model.OutageInstance
+	var held, healthy []model.OutageInstance
 	for _, in := range present(o.Instances, members) {
 		if in.Held {
 			held = append(held, in)
 		}
+		if members[in.Member].Instance(in.Service).Healthy {
+			healthy = append(healthy, in)
+		}
+	}
+	parts := []string{"no instance of " + o.Package + " is healthy"}
+	if len(healthy) > 0 {
+		parts[0] = o.Package + " is healthy on " + Hosts(healthy, members)
 	}
 	if len(held) > 0 {
-		parts = append(parts, fmt.Sprintf("%s is kept from starting on %s", o.Package, Hosts(held, members)))
+		parts[0] += ", and it is kept from starting on " + Hosts(held, members)
 	}
 	if !o.Converted() {
 		return strings.Join(append(parts, "the data fits the old version"), "; ")

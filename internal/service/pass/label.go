@@ -68,6 +68,13 @@ func differ(a model.Archive, service, other string) bool {
 // upgrade.
 func Origin(up *model.Upgrade) string {
 	from, _ := Versions(up)
+	if o := up.Outage; o != nil && (o.Converted() || o.Stage.Back()) { // it may have begun under an earlier package
+		for _, in := range o.Instances {
+			if in.Service == up.Archive.Services[0].Name && manifest.Lower(in.From, up.From) {
+				return in.From
+			}
+		}
+	}
 	return from
 }
 

@@ -123,6 +123,10 @@ func (a *Agent) askData(ctx context.Context, t *executor.Task) error {
 	return err
 }
 
+// announceLimit is how long an operator's request waits for the checks. A client gives up after 30 s, and the run asks
+// them again with the manifest's timeout.
+const announceLimit = 12 * time.Second
+
 // outageFindings announces the outage of a run, and returns the obstacles to it. up has the rows of the coming start.
 func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
 	found := append(foreignHolds(p, up), continuationFindings(up)...)
@@ -135,7 +139,12 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 			found = append(found, outageFinding(model.Hard, "the undo of "+m.Name+" needs the backup", "leave --no-backup out"))
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, announceLimit)
+	defer cancel()
 	due, err := a.askChecks(ctx, up, p.Members, offline, true)
+	if err != nil && ctx.Err() != nil {
+		err = errors.New("the checks take longer than " + rollout.Span(announceLimit))
+	}
 	if step.IsFailure(err) {
 		return append(found, outageFinding(model.Hard, err.Error(), "correct the command or the env file"))
 	}
