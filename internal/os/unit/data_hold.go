@@ -24,12 +24,20 @@ func (h DataHold) Has(unit string) bool { return len(findHolds(unit, h.owner()))
 // HeldForData reports whether any service's DataHold has a unit.
 func HeldForData(unit string) bool { return len(findHolds(unit, "*"+dataOwner)) > 0 }
 
-// Place holds a unit and its companions, and checks that systemd has loaded the hold. It stops nothing.
+// Place holds a unit, its companions and its idle dependents, and checks that systemd has loaded the hold. It stops
+// nothing. The dependents need holds of their own, because systemd counts a held unit as a met requirement.
 func (h DataHold) Place(ctx context.Context, u Unit, companions []Companion) error {
+	names, err := u.IdleDependents(ctx)
+	if err != nil {
+		return fmt.Errorf("find the units that depend on %s: %w", u.Name, err)
+	}
+	for _, c := range companions {
+		names = append(names, c.Name)
+	}
 	var missing []string
-	for _, c := range append(slices.Clone(companions), Companion{Name: u.Name}) {
-		if !h.Has(c.Name) {
-			missing = append(missing, c.Name)
+	for _, name := range append(names, u.Name) {
+		if !h.Has(name) && !slices.Contains(missing, name) {
+			missing = append(missing, name)
 		}
 	}
 	if len(missing) == 0 && h.checkLoaded(ctx, u) == nil {

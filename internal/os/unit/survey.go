@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Companion is another unit that a restart of the service stops: one that depends on it, or a
@@ -52,6 +53,25 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 		}
 	}
 	return s, nil
+}
+
+// IdleDependents returns the units that depend on the service and do not run, such as a worker that has died or a
+// timer's job. systemd knows only those that are enabled, or that another unit refers to.
+func (u Unit) IdleDependents(ctx context.Context) (names []string, err error) {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	g := group{}
+	own, err := g.add(ctx, b, u.Name)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(g)) {
+		idle := g[name].stopped() || g[name].in("deactivating")
+		if idle && name != own.name() && strings.HasSuffix(name, ".service") {
+			names = append(names, name)
+		}
+	}
+	return names, nil
 }
 
 // Again merges the current companions with those of an earlier stop, which may still be down. It drops units

@@ -36,7 +36,12 @@ func noteCompanions(ctx context.Context, s records.Service, v *records.View, in 
 	// Include the companions of the earlier stop, because a failed version may have taken its dependents
 	// down.
 	if in.Back || v.Intent != nil || v.Stopped || v.Failure != "" || !now.Active {
-		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a one-off job, which is not run again
+		// A one-off job is not run again, unless this switch or outage has stopped it.
+		afterStop := in.Back || !now.Active
+		ended := func(c unit.Companion) bool {
+			inOutage := afterStop && s.DataHold().Has(c.Name)
+			return c.Unsteady && v.Intent == nil && !inOutage
+		}
 		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended), v.Intent == nil && v.Boot != records.BootID()); err != nil {
 			return fmt.Errorf("%s was not stopped: %w", s.Name, err)
 		}
