@@ -112,7 +112,10 @@ func Start(ctx context.Context, l records.Local, name string) (host.Result, erro
 		return host.Result{}, err
 	}
 	defer unlock()
-	if !v.Stopped || s.Held(v.Adoption) {
+	if s.Held(v.Adoption) { // the hold of a maintenance must not outlast it
+		return host.Result{}, unit.Release(ctx, name)
+	}
+	if !v.Stopped {
 		return host.Result{}, nil
 	}
 	if installing, err := installer.Running(ctx, l.Root); err != nil {

@@ -25,6 +25,9 @@ func (t *Task) RunAfterStart(ctx context.Context, service string, limit time.Dur
 	if err != nil || !local.Defines(s, manifest.AfterStart) {
 		return err
 	}
+	if s.Held { // it was not started
+		return nil
+	}
 	limit = cmp.Or(limit, s.Timeout)
 	began := time.Now()
 	return t.Await(ctx, limit, "the after-start of "+service, func() (final bool, err error) {

@@ -151,7 +151,7 @@ func (o *Outage) oweUndrain(service, image string) error {
 func (o *Outage) Undrain(ctx context.Context) error {
 	services, err := o.undrainOrder(ctx)
 	for _, s := range services {
-		if o.deferred(s.Name) {
+		if o.deferred(s.Name) || s.Held { // a held service is undrained after its next start
 			continue
 		}
 		err := o.Await(ctx, s.Timeout, "the undrain of "+s.Name, func() (bool, error) { return false, o.UndrainOne(ctx, s.Name) })

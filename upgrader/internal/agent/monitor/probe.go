@@ -256,7 +256,8 @@ func (mon *Monitor) UnlessUnhealthy(ctx context.Context, service string, err err
 func (r Reading) Hopeless() bool { return r.Healthy && r.Mismatch != "" || r.Crashed || r.Down }
 
 // ProbeAll probes every service of this host. The error describes the first unhealthy service, and bad is the
-// result of its probe.
+// result of its probe. One that a failed offline migration keeps stopped is no error, since the ways out of that wait
+// for the end of the work on the host.
 func (mon *Monitor) ProbeAll(ctx context.Context) (all map[string]Reading, bad Reading, err error) {
 	services, err := mon.Host.Services(ctx)
 	if err != nil {
@@ -273,7 +274,11 @@ func (mon *Monitor) ProbeAll(ctx context.Context) (all map[string]Reading, bad R
 		if errs[i] != nil {
 			return nil, bad, errs[i]
 		}
-		if all[r.Service] = r; !r.Healthy && (err == nil || r.Hopeless()) {
+		all[r.Service] = r
+		if r.Healthy || services[i].Held {
+			continue
+		}
+		if err == nil || r.Hopeless() {
 			bad, err = r, step.Failure(fmt.Sprintf("%s is not healthy: %s", r.Service, r.Reason))
 		}
 	}
