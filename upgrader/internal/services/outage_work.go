@@ -260,10 +260,13 @@ func (w *outageWork) blame(ctx context.Context, p *outagePart, err error) error 
 	return step.Failure(w.WithLog(ctx, p.Service, err.Error()))
 }
 
-// healthWait returns how long an instance may take to become healthy.
+// healthWait returns how long an instance may take to become healthy. The way back ignores the run's option.
 func (w *outageWork) healthWait(ctx context.Context, p *outagePart) (time.Duration, error) {
+	if b := w.run.Archive.Build(p.Service); b != nil && !w.outage.Stage.Back() {
+		return cmp.Or(executor.HealthWaitOf(w.run.Options), b.Timeout), nil
+	}
 	s, err := w.Service(ctx, p.Service)
-	return max(executor.HealthWaitOf(w.run.Options), s.Timeout), err
+	return s.Timeout, err
 }
 
 // afterStart runs the after-start command if the journal owes it.
