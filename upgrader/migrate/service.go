@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/model"
@@ -84,6 +85,7 @@ func refuseServing(p ledger.Picture, c fsm.JobMigrate) error {
 	if len(ids) == 0 {
 		return nil
 	}
+	slices.SortFunc(ids, func(a, b string) int { return strings.Compare(p.Members[a].Name, p.Members[b].Name) })
 	return model.Problemf(model.Conflict, "%s is an offline migration, and %s still serves on %s: "+
 		"stop it on every host, run the migration, and start it again", c.Action, c.Service.Service, rollout.Names(ids, p.Members))
 }

@@ -36,6 +36,7 @@ type Migrator struct {
 func NewMigrator(c *local.Config, attempts host.Attempts) *Migrator {
 	m := &Migrator{Config: c, attempts: attempts, nudged: make(chan struct{}, 1), troubles: map[string]string{}}
 	local.Handle(c.Cluster, pathAttempt, m.answerAttempt)
+	local.Handle(c.Cluster, pathStopped, m.answerStopped)
 	return m
 }
 

@@ -133,6 +133,11 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 		return nil
 	}
 	s := j.OfService()
+	if j.Migration.Phase == model.Offline && s.Stage == "" {
+		if err := w.checkStopped(ctx, s, p.Members); err != nil {
+			return err
+		}
+	}
 	cluster := s.Clusters[0].Cluster
 	host, err := w.choose(ctx, p, j)
 	if err == nil {
