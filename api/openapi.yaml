@@ -1441,6 +1441,7 @@ components:
                 passed: {type: string, format: date-time}
                 next: {type: boolean, description: the next turn passes it}
             undo-warning: {type: string, description: "the writes that a rollback may drop, after an offline migration"}
+            unstage-warning: {type: string, description: what becomes of an outage if its upgrade is unstaged}
             service-backups:
               type: array
               items:

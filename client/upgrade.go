@@ -280,6 +280,8 @@ type Upgrade struct {
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// UndoWarning names the writes that a rollback may drop, after an offline migration.
 	UndoWarning string `json:"undo-warning,omitempty"`
+	// UnstageWarning says what becomes of an outage if its upgrade is unstaged.
+	UnstageWarning string `json:"unstage-warning,omitempty"`
 	// Restart marks a rolling restart of the service.
 	Restart bool `json:"restart"`
 	// Hosts is set for a patch or a reboot of the hosts, which has no versions.

@@ -136,7 +136,9 @@ func UnstageAction(up *model.Upgrade) Action {
 	if !kind.Of(up).HasPackage {
 		effect = runName(up) + " is deleted, and no further host is changed"
 	}
-	if up.Status() == "working" {
+	if warning := unstageWarning(up); warning != "" {
+		effect = warning + "; the package is deleted"
+	} else if up.Status() == "working" {
 		effect = "the current step ends, then " + effect
 	} else if up.Phase == model.PhaseFinished && !up.Completed && kind.Of(up).HasPackage {
 		effect = "the upgrade is completed, and the package deleted; to return to " + pass.Origin(up) + ", use rollback instead"

@@ -61,17 +61,25 @@ func Migrations(c model.Cluster, up *model.Upgrade, all []model.Job) model.Migra
 		if rollout.IsDeferred(up, m.Name) {
 			continue
 		}
-		if up.Completed || rollout.OnlyMigrates(up) || m.Phase == model.Expand || m.Phase == model.Migrate {
+		if up.Completed || rollout.OnlyMigrates(up) || precedesCompletion(m.Phase) {
 			due = append(due, one)
 		}
 	}
 	r.MigrationCount = sumOf(weighed(up, due))
 	r.State = stateOf(up, due)
+	if what, state := outageProgress(up, r.Migrations); state != "" {
+		r.State, r.What = state, what
+		return r
+	}
 	r.What = describeState(up, r, all, StartCommand(c, up.Archive))
 	if r.State == dataWaiting && isRolledBack(up) {
 		r.MigrationCount = model.MigrationCount{ETA: -1} // a rollback discards the progress
 	}
 	return r
+}
+
+func precedesCompletion(p model.MigrationPhase) bool {
+	return p == model.Expand || p == model.Offline || p == model.Migrate
 }
 
 // jobOf returns the last job of a migration, or nil.
@@ -273,6 +281,9 @@ func rolledBackText(up *model.Upgrade) string {
 	if up.OfServices() || slices.ContainsFunc(up.Archive.Migrations, stays) {
 		left = "changes that cannot be undone stay, and the previous version reads them"
 	}
+	if offline := len(up.Archive.MigrationsOf(model.Offline)); offline > 0 && offline == len(up.Archive.Migrations) {
+		left = "the data fits the previous version"
+	}
 	return fmt.Sprintf("the upgrade to %s was rolled back, and its migrations ended: %s", up.Archive.Version, left)
 }
 
@@ -350,7 +361,7 @@ func waitingText(up *model.Upgrade, m model.MigrationProgress, start string) str
 		return fmt.Sprintf("the upgrade to %s has failed: the migration continues when the upgrade is started again: `%s`", up.Archive.Version, start)
 	case up.Paused != nil: // the job does not exist yet
 		return fmt.Sprintf("the upgrade is paused by %s: `theseus system upgrade resume`", up.Paused.By)
-	case m.Phase == model.Expand || m.Phase == model.Migrate:
+	case precedesCompletion(m.Phase):
 		return fmt.Sprintf("%s runs automatically %s", m.Name, Ripeness(m.Phase))
 	}
 	return m.Name + " runs automatically, next"

@@ -89,6 +89,9 @@ func addPasses(params map[string]any, up *model.Upgrade) {
 	if warning := outage.UndoWarning(up.Outage); warning != "" && !up.Completed {
 		params["undo-warning"] = warning
 	}
+	if warning := unstageWarning(up); warning != "" {
+		params["unstage-warning"] = warning
+	}
 	if len(up.ServiceBackups) > 0 {
 		params["service-backups"] = up.ServiceBackups
 	}

@@ -52,10 +52,54 @@ func outageWait(p ledger.Picture) *WaitingFor {
 	if w.Why = Obstructed(up); w.Why != "" {
 		w.What += "; blocked by: " + w.Why
 	}
-	if w.Why != "" && up.Wait.Unanswered && o.Converted() {
+	if awaitsSilentHost(up) {
 		w.Choices[0] = "bring the host back: the outage then continues automatically"
 	}
 	return w
+}
+
+// awaitsSilentHost reports whether an outage can neither go on nor go back until a host answers.
+func awaitsSilentHost(up *model.Upgrade) bool {
+	return up.Outage.Active() && up.Outage.Converted() && up.Wait.Unanswered && Obstructed(up) != ""
+}
+
+// outageProgress describes the migrations of an outage after a failure. Otherwise state is "". A failed offline job
+// needs an operator only if the run fails too.
+func outageProgress(up *model.Upgrade, all []model.MigrationProgress) (what, state string) {
+	if up.Status() == "working" || up.Rollback != "" {
+		for _, m := range all {
+			if m.Phase == model.Offline && m.State == dataFailed {
+				return fmt.Sprintf("%s has failed (%s)", m.Name, m.Error), dataWaiting
+			}
+		}
+		return "", ""
+	}
+	if !up.Outage.Converted() || !up.Outage.Halted {
+		return "", ""
+	}
+	what = fmt.Sprintf("%s has begun, so the data may no longer fit the old version: %s",
+		outage.Names(up.Outage.Begun), seeWaysOut)
+	if up.Phase == model.PhaseStaged {
+		return what, dataWaiting
+	}
+	return what, dataFailed
+}
+
+const seeWaysOut = "`theseus system upgrade why` shows the ways out"
+
+// unstageWarning says what `unstage` does to an outage, or returns "" if the upgrade has none to leave behind.
+func unstageWarning(up *model.Upgrade) string {
+	switch o := up.Outage; {
+	case o.Active() && o.Stage.Back():
+		return "the outage of " + o.Package + " goes on until the old version runs, or a step fails"
+	case o.Active() && outage.WayBack(o) == model.OutageReturning:
+		return "the old version of " + o.Package + " starts again, unless a migration begins first"
+	case o.Active():
+		return "a migration has begun, so the outage of " + o.Package + " goes on, and may end on the new version"
+	case o.Holds():
+		return o.Package + " is still kept from starting: `theseus status` shows the next step"
+	}
+	return ""
 }
 
 // chooseUndo returns the choice of a rollback, with its cost.
@@ -120,12 +164,16 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 	}
 	for _, o := range p.ServiceData.Outages {
 		if outage.Unfinished(&o, p.Members) {
-			add(&o, "upgrade with a corrected package; or stage one, and run `theseus system upgrade rollback`")
+			add(&o, "stage the same or a corrected package; then "+seeWaysOut)
 		}
 	}
 	for _, up := range p.Runs() {
+		if awaitsSilentHost(up) {
+			all = append(all, model.Finding{Name: model.FindingMigrations,
+				What: "the outage of " + up.Outage.Package + " cannot end", Remedy: Obstructed(up)})
+		}
 		if up.Status() != "working" && up.Phase != model.PhaseFinished && outage.Unfinished(up.Outage, p.Members) {
-			add(up.Outage, "`theseus system upgrade why` shows the ways out")
+			add(up.Outage, seeWaysOut)
 		}
 	}
 	return all

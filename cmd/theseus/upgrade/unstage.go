@@ -17,6 +17,8 @@ func unstageCommand(a *cli.App) *cobra.Command {
 			}
 			came, err := api.Unstage(c.Context())
 			switch {
+			case came.Pending && ahead != "":
+				return a.Tell(err, "stopping: %s; then the upgrade is deleted", ahead)
 			case came.Pending:
 				return a.Tell(err, "stopping: the current step ends first, then the upgrade is deleted; every member stays on the version that it runs")
 			case came.Completed != "":

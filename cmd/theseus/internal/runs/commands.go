@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -252,7 +253,7 @@ func titleOf(u client.Upgrade) string { return "the " + ViewOf(u).Traits().Title
 func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client.Client, ahead string, err error) {
 	u, err := OnRecord(c.Context(), api)
 	if err == nil && u != nil {
-		ahead = leftAhead(*u)
+		ahead = cmp.Or(u.UnstageWarning, leftAhead(*u))
 	}
 	if !a.InTerminal {
 		return api, ahead, nil // unstage reports its own errors
@@ -262,7 +263,7 @@ func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 	}
 	api = api.ForUpgrade(u.Archive)
 	question := fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From)
-	if ahead != "" {
+	if ahead != "" && u.Status == "failed" {
 		question = "The upgrade has failed. Once it is unstaged, " + ahead + ". Unstage it?"
 	} else if u.Status != "finished" || u.Completed {
 		return api, "", nil
