@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -19,7 +21,8 @@ import (
 func Refusals(p ledger.Picture, a model.Archive) []string {
 	switch k := kind.OfArchive(a); {
 	case k.HasPasses:
-		return pass.Refusals(a, p.Members)
+		left := func(o model.Outage) bool { return o.Package == a.Service && outage.Unfinished(&o, p.Members) }
+		return pass.Refusals(a, p.Members, slices.ContainsFunc(p.ServiceData.Outages, left))
 	case !k.HasPackage: // it has no version
 		return nil
 	}

@@ -98,6 +98,8 @@ func unstageWarning(up *model.Upgrade) string {
 		return "a migration has begun, so the outage of " + o.Package + " goes on, and may end on the new version"
 	case o.Holds():
 		return o.Package + " is still kept from starting: `theseus status` shows the next step"
+	case o.Converted() && o.Halted:
+		return "the data of " + o.Package + " stays converted; no rollback is left if every instance is healthy on it"
 	}
 	return ""
 }

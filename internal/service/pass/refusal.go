@@ -32,7 +32,8 @@ func Refusal(a model.Archive, service, platform string, in model.Instance) strin
 }
 
 // Refusals returns the sorted reasons why a package of services may not be staged for these members.
-func Refusals(a model.Archive, members map[string]model.Member) (reasons []string) {
+// unfinished is set if an earlier upgrade has left an outage, whose ways out need a staged package.
+func Refusals(a model.Archive, members map[string]model.Member, unfinished bool) (reasons []string) {
 	hosts, behind := 0, 0
 	for _, m := range members {
 		for _, in := range m.Services {
@@ -51,7 +52,7 @@ func Refusals(a model.Archive, members map[string]model.Member) (reasons []strin
 	switch {
 	case hosts == 0:
 		return []string{"no host has adopted " + a.Service + ": run `theseus service adopt` with this package on each host that runs it, and see `theseus service list`"}
-	case behind == 0:
+	case behind == 0 && !unfinished:
 		return []string{"every host runs this package of " + a.Title() + " already: `theseus service restart` restarts it"}
 	}
 	slices.Sort(reasons)
