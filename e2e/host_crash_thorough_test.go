@@ -19,15 +19,26 @@ const crashLog = "/var/lib/theseus/crashed"
 // armCrashes restarts the members, so that each dies once at its crash point.
 func (l hostLab) armCrashes(points []string) {
 	l.t.Helper()
+	l.restartArmed(points)
+	l.awaitSettled()
+}
+
+// restartArmed is armCrashes for a lab without kv.
+func (l hostLab) restartArmed(points []string) {
+	l.t.Helper()
 	for i, h := range l.Hosts {
 		l.on(h, `mkdir -p /etc/systemd/system/theseusd.service.d; rm -f `+crashLog+`
 			printf '[Service]\nEnvironment=THESEUS_CRASH=`+points[i]+` THESEUS_CRASH_LOG=`+crashLog+`\n' > /etc/systemd/system/theseusd.service.d/crash.conf
 			systemctl daemon-reload; systemctl reset-failed; systemctl restart theseusd`)
 	}
+	l.awaitHostsOnline()
+}
+
+func (l hostLab) awaitHostsOnline() {
+	l.t.Helper()
 	l.awaitHosts(func(all []model.Host) bool {
 		return !slices.ContainsFunc(all, func(h model.Host) bool { return h.Offline })
 	})
-	l.awaitSettled()
 }
 
 // wantCrashes checks that a member has died at each point.

@@ -30,6 +30,7 @@ type Status struct {
 	Service          string                `json:"service"`
 	NeedsOperator    bool                  `json:"needs-operator"`
 	RollbackPossible bool                  `json:"rollback-possible"`
+	UndoWarning      string                `json:"undo-warning"`
 	ServiceBackups   []model.ServiceBackup `json:"service-backups"`
 	Point            struct {
 		When   []string
