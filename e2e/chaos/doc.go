@@ -19,7 +19,7 @@
 //   - Restarts, hops and waves: restart, hops, wave, service-restart, service-hops, service-wave.
 //   - Hosts: host-patch (harmless, with a restart, with a reboot, or broken), host-reboot,
 //     host-maintenance (also with --stop, and against a second one or a patch), host-estate,
-//     host-undo (a broken update, which no host may keep).
+//     host-undo (a broken update, which no host may keep), host-outage.
 //   - Other: data (a fault during a migration), mixed.
 //
 // # Invariants
@@ -58,6 +58,11 @@
 // faults. Its six hosts form four overlapping clusters of services that only write events. By these events, no
 // cluster exceeds its budget, no two voters reboot or are in maintenance at once, and no run works on a host in
 // maintenance. Each run does its work on its own hosts only. It may fail once, after the fault and with a reason.
+//
+// The kind host-outage (outage.go) ships a release with an offline migration, whose build may exit at its start.
+// A run that calls a person takes one of the ways out. By the service's own records (lab.Till), no two attempts
+// overlap, no instance runs beside one or on another schema, and no write is lost. In the end all hosts serve one
+// version, without a hold.
 //
 // Consecutive runs share their hosts, so a failure that RUN=n does not repeat may need RUNS=n.
 package main

@@ -44,7 +44,17 @@ func (o options) newHostRun(a *artifacts, s hostScenario, set *hostSet, n int) *
 func (t *hostRun) version() string { return fmt.Sprintf("1.%d.0", t.n) }
 
 func (t *hostRun) build(ctx context.Context) (time.Duration, error) {
-	return t.limit, t.boot(ctx, t.artifacts, t.estate(), t.excess)
+	return t.limit, t.boot(ctx, t.artifacts, t.workload(), t.excess)
+}
+
+func (t *hostRun) workload() workload {
+	switch {
+	case t.estate():
+		return withEstate
+	case t.outage != nil:
+		return withTill
+	}
+	return withKV
 }
 
 func (t *hostRun) setUp(ctx context.Context) error {

@@ -10,10 +10,11 @@ import (
 
 // hostScenario describes a run on Debian hosts. Its patch, reboot and maintenances start at the same time.
 type hostScenario struct {
-	update       update      // the effect of the patch; empty: no patch
-	undo         bool        // the hosts keep their old versions, and only the undo waits at the gate
-	reboot       []int       // the hosts to reboot
-	together     []estateRun // if set, these runs replace the patch and the reboot
+	update       update          // the effect of the patch; empty: no patch
+	undo         bool            // the hosts keep their old versions, and only the undo waits at the gate
+	reboot       []int           // the hosts to reboot
+	together     []estateRun     // if set, these runs replace the patch and the reboot
+	outage       *outageScenario // if set, an upgrade of the till replaces them
 	maintenances []maintenance
 	via          int // the host that receives the requests, while it answers
 	probation    time.Duration
@@ -52,6 +53,7 @@ func hostKinds() []kind {
 		{"host-maintenance", 2, drawHostMaintenance},
 		{"host-estate", 3, drawEstate},
 		{"host-undo", 2, drawHostUndo},
+		{"host-outage", 3, drawOutage},
 	}
 }
 
@@ -115,7 +117,7 @@ func (h *hostScenario) drawFault(r *rand.Rand, gates, steps []string, turns int)
 	var moment string
 	switch at := r.IntN(5); {
 	case at == 0:
-		h.delay = between(r, 0, time.Duration(turns)*1500*time.Millisecond)
+		h.delay = between(r, 0, h.duration(turns))
 		moment = "after " + h.delay.String()
 	case at == 1 && len(steps) > 0:
 		h.step = one(r, steps)
@@ -129,6 +131,14 @@ func (h *hostScenario) drawFault(r *rand.Rand, gates, steps []string, turns int)
 		return fmt.Sprintf("%s %s, %s", h.fault, h.target, moment)
 	}
 	return fmt.Sprintf("%s %s, %s, for %s", h.fault, h.target, moment, h.length)
+}
+
+// duration returns about how long the operation takes.
+func (h *hostScenario) duration(turns int) time.Duration {
+	if h.outage != nil {
+		return 5 * time.Second
+	}
+	return time.Duration(turns) * 1500 * time.Millisecond
 }
 
 func hostName(i int) string { return fmt.Sprint("n", i+1) }

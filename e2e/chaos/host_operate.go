@@ -30,6 +30,10 @@ func (t *hostRun) run(ctx context.Context, broken bool) (s lab.Status, err error
 		return s, err
 	}
 	t.begin()
+	return t.awaitRun(ctx)
+}
+
+func (t *hostRun) awaitRun(ctx context.Context) (s lab.Status, err error) {
 	err = lab.Until(ctx, "the run to end", func() (bool, error) {
 		sleep(ctx, 2*lab.LookEvery) // poll slowly, because the hosts need the CPU
 		if s, err = t.status(ctx); err != nil {

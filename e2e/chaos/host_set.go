@@ -15,7 +15,16 @@ const runsPerSet = 25
 // setReboot is a script that sets a host's `reboot` command. kv's data fits all of its versions.
 const setReboot = `printf '%s\n' 'reboot: "gate reboot; event reboot; systemctl reboot"' 'undo-any-series: kv' > /etc/theseus/host.yaml`
 
-// hostSet is a cluster of Debian hosts with kv or with estateClusters, which consecutive runs share. Its zero value has no hosts.
+// workload names the services of a hostSet.
+type workload int
+
+const (
+	withKV     workload = iota
+	withEstate          // estateClusters
+	withTill
+)
+
+// hostSet is a cluster of Debian hosts with a workload, which consecutive runs share. Its zero value has no hosts.
 type hostSet struct {
 	*lab.Network
 	apt      *lab.Repository
@@ -25,15 +34,20 @@ type hostSet struct {
 	runs     int
 
 	kvVersion, notesVersion string // the newest version in the apt repository
+
+	has     workload
+	till    lab.Till
+	serving lab.TillRelease
+	writes  int // of till, at the end of the last run
 }
 
 // boot creates the hosts, unless they exist. For excess see installEstate.
-func (s *hostSet) boot(ctx context.Context, a *artifacts, estate bool, excess int) error {
+func (s *hostSet) boot(ctx context.Context, a *artifacts, w workload, excess int) error {
 	hosts := size
-	if estate {
+	if w == withEstate {
 		hosts = estateSize
 	}
-	if s.Network != nil && len(s.Hosts) == hosts {
+	if s.Network != nil && s.has == w {
 		return nil
 	}
 	if err := s.close(); err != nil {
@@ -63,8 +77,12 @@ func (s *hostSet) boot(ctx context.Context, a *artifacts, estate bool, excess in
 		return err
 	}
 	s.apt, s.kvVersion, s.notesVersion = s.NewRepository(), "1.0.0", "1.0.0"
-	if estate {
+	s.has = w
+	switch w {
+	case withEstate:
 		return s.installEstate(ctx, excess)
+	case withTill:
+		return s.installTill(ctx)
 	}
 	if err := s.InstallKV(ctx, a.builder, s.apt); err != nil {
 		return err
@@ -73,6 +91,14 @@ func (s *hostSet) boot(ctx context.Context, a *artifacts, estate bool, excess in
 		return err
 	}
 	return s.api.AwaitHealthy(ctx, "kv")
+}
+
+func (s *hostSet) installTill(ctx context.Context) (err error) {
+	s.serving = lab.TillRelease{Schema: 1}
+	if s.till, err = s.InstallTill(ctx); err != nil {
+		return err
+	}
+	return s.api.AwaitHealthy(ctx, "till")
 }
 
 // close discards the hosts, if there are any.

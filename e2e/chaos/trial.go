@@ -32,9 +32,12 @@ func (o options) try(ctx context.Context, a *artifacts, hosts *hostSet, place, n
 	k, s := o.draw(a, n)
 	r := result{n: n, kind: k, what: s.what, outcome: "not begun"}
 	var on subject
-	if s.hosts != nil {
+	switch {
+	case s.hosts != nil && s.hosts.outage != nil:
+		on = outageRun{o.newHostRun(a, *s.hosts, hosts, n)}
+	case s.hosts != nil:
 		on = o.newHostRun(a, *s.hosts, hosts, n)
-	} else {
+	default:
 		r.judge(hosts.close()) // idle hosts would take CPU
 		on = o.newClusterRun(a, s, place, n)
 	}
