@@ -80,3 +80,13 @@ func TestWatchPorts_MeanOfClosedTime(t *testing.T) {
 		}
 	})
 }
+
+func TestOutageOf(t *testing.T) {
+	got := outageOf([][]time.Time{
+		{at(0), at(10), at(60), at(70)},
+		{at(0), at(10), at(20), at(90)},
+	})
+	if want := (outage{total: 40 * time.Millisecond, partial: 80 * time.Millisecond}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

@@ -3,8 +3,8 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale, fleet, observers, estate, stock, list, patroni, resting and package
-//	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
-//	               busy, hostile, reads, traffic, writes, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, patch, undo, offline, backfill, turn, waves, tree, stage, memory, changes,
+//	               rollout, handover, busy, hostile, reads, traffic, writes, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench observers  an upgrade of Theseus in waves and without, beside the last release; -sides chooses among them
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
@@ -55,6 +55,8 @@ var measures = []measure{
 	{"service", service},
 	{"patch", patch},
 	{"undo", undo},
+	{"offline", offline},
+	{"backfill", backfill},
 	{"turn", turn},
 	{"waves", waves},
 	{"tree", tree},
