@@ -4,8 +4,11 @@ import (
 	"context"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -36,6 +39,9 @@ func (s *Service) rollback(ctx context.Context, by string, restored bool) error 
 	if changes, err := check(p); !changes || err != nil {
 		return err
 	}
+	if err := s.refuseSilentHosts(ctx, p, restored); err != nil {
+		return err
+	}
 	note := "rollback asked by " + by
 	if !kind.Of(up).MovesCluster {
 		note = "rollback of " + up.Archive.Title() + " asked by " + by
@@ -45,6 +51,33 @@ func (s *Service) rollback(ctx context.Context, by string, restored bool) error 
 	}
 	c := fsm.UpgradeRollback{ID: up.ID, By: by, Note: note, Restored: restored}
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeRollback, c), "rolled back")
+}
+
+// refuseSilentHosts refuses a rollback that would stop the serving instances, and then wait for a host that is down.
+func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, restored bool) error {
+	o := p.Upgrade.Outage
+	if !o.BarsRollback() || o.Active() || s.Ping == nil {
+		return nil
+	}
+	needed := map[string]bool{}
+	for _, in := range o.Instances {
+		runsUndo := in.Backup != "" && o.Converted() && !restored
+		needed[in.Member] = needed[in.Member] || !in.Stopped || runsUndo
+	}
+	silent := peer.Everyone(ctx, p.Only(needed).Without(s.Self.ID).Members, func(ctx context.Context, m model.Member) []string {
+		ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+		defer cancel()
+		if s.Ping(ctx, m.ID) != nil {
+			return []string{m.Name}
+		}
+		return nil
+	})
+	if len(silent) == 0 {
+		return nil
+	}
+	return model.Problemf(model.Conflict, "%s does not answer, and the rollback needs it to stop %s or to run the undo; "+
+		"nothing was stopped: start that host, or if it is gone for good, run `theseus system ha remove %s`",
+		natural.List(silent, 10), o.Package, silent[0])
 }
 
 // The previous version may not read migrated data, so a rollback first undoes the migrations that

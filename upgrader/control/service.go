@@ -49,6 +49,8 @@ type Config struct {
 	// Unwell probes the instances of a finished upgrade of services, and describes those that are
 	// not known to be healthy, by member ID. It may be nil.
 	Unwell func(context.Context, ledger.Picture) map[string]string
+	// Ping checks that a member answers. It is needed for the rollback of an offline migration.
+	Ping func(ctx context.Context, member string) error
 }
 
 // Service handles operators' requests. It is safe for concurrent use.

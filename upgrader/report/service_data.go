@@ -96,7 +96,7 @@ func attemptWait(p ledger.Picture, w *WaitingFor, back []string) {
 	case a.Silent != "":
 		w.What = "the operator: " + silentAttemptText(*a)
 		w.Since = j.Migration.Told
-		w.Choices = append([]string{"bring " + a.Host + " back: the upgrade then continues automatically",
+		w.Choices = append([]string{"bring " + a.Host + " back: the upgrade then continues, unless a restart has ended the migration",
 			"theseus host give-up " + a.Host + ": only if that host is switched off"}, back...)
 	case a.Job != j.ID:
 		w.What = fmt.Sprintf("the end of the earlier job %s on %s; then for %s", a.Job, a.Host, w.What)

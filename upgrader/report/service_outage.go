@@ -30,7 +30,7 @@ func outageText(p ledger.Picture) string {
 		model.OutageBackingUp: "the backup on " + hosts + "; " + name + " is down",
 		model.OutageTrying:    "the first new instance of " + name + " to be healthy on " + hosts,
 		model.OutageStarting:  name + " to start and pass its probation on " + hosts,
-		model.OutageRecalling: "the new version of " + name + " to stop on " + hosts,
+		model.OutageRecalling: "the new version of " + name + " to stop on " + hosts + "; it is down elsewhere",
 		model.OutageReturning: "the old version of " + name + " to start and pass its probation on " + hosts,
 	}[o.Stage]
 }
@@ -127,7 +127,7 @@ func outageChoices(p ledger.Picture) []string {
 		all = append(all, "theseus jobs log "+p.Job.ID)
 	}
 	all = append(all, start+": tries this package, and keeps the backup",
-		"theseus system upgrade unstage: then upgrade with a corrected package; every instance stays as it is")
+		"theseus system upgrade unstage: then upgrade with a corrected package that fits the new data; every instance stays as it is")
 	if !RollbackPossible(p) {
 		return all
 	}

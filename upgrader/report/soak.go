@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -26,7 +27,7 @@ func SoaksUntil(up *model.Upgrade) string {
 func soakWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
-	if why := BoundText(p); why != "" {
+	if why := cmp.Or(BoundText(p), outage.Irreversible(p.Upgrade, p.Members)); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}
 	return &WaitingFor{

@@ -114,6 +114,9 @@ func (v Situation) failure() string {
 	}
 	if expandFailed(v) {
 		why = append(why, v.Job.Action+": "+v.Job.Error)
+		if v.Job.OfService() != nil { // the error has only one line of its output
+			why = append(why, "see `theseus jobs log "+v.Job.ID+"`")
+		}
 	}
 	if v.U.Phase == model.PhaseChecking && allChecked(v) && needsBackup(v) {
 		why = append(why, "no backup could be made within "+Span(Limit(v.U))+v.obstacleSuffix())

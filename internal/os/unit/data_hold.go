@@ -61,7 +61,7 @@ func (h DataHold) checkLoaded(ctx context.Context, u Unit) error {
 }
 
 // Lift lets a service's unit and some of its companions start. The unit may also be a companion of another service,
-// whose hold on it ends too. A hold's condition names its own file, so the Reload can follow after the start.
+// whose hold on it ends too. A hold's condition names its own file, so Unload can follow after the start.
 func (h DataHold) Lift(unit string, companions ...string) error {
 	for _, name := range companions {
 		if _, err := removeHolds(name, h.owner()); err != nil {
@@ -70,4 +70,14 @@ func (h DataHold) Lift(unit string, companions ...string) error {
 	}
 	_, err := removeHolds(unit, "*"+dataOwner)
 	return err
+}
+
+// Unload makes systemd forget the holds that were lifted. It reloads nothing if systemd has none, as after a Place
+// that has failed for lack of rights.
+func (h DataHold) Unload(ctx context.Context, u Unit) error {
+	now, err := u.State(ctx)
+	if err != nil || !slices.Contains(now.DropIns, h.File(u.Name)) {
+		return err
+	}
+	return Reload(ctx)
 }

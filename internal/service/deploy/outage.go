@@ -114,7 +114,8 @@ func start(ctx context.Context, l records.Local, s records.Service, v records.Vi
 	if failure = w.startUnit(ctx, w.to.Manifest); failure == nil {
 		DropLeftovers(s, v.Paths)
 	}
-	return host.Result{Failure: host.ErrorText(errors.Join(failure, unit.Reload(ctx)))}, nil
+	reloadErr := s.DataHold().Unload(ctx, records.UnitOf(w.to.Manifest))
+	return host.Result{Failure: host.ErrorText(errors.Join(failure, reloadErr))}, nil
 }
 
 // release points the link "current" at an image, and lets the service and the named companions start.

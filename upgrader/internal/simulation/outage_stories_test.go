@@ -236,6 +236,22 @@ func TestOutage_NoUndo(t *testing.T) {
 	})
 }
 
+func TestOutage_RollbackNeedsItsHosts(t *testing.T) {
+	playOutage(t, 1, func(o *operator) {
+		o.current.options.Hold, o.current.options.Soak = true, nil
+		o.begin()
+		o.awaitRest()
+		o.cutPower(o.members[0], time.Minute) // it has the backup
+		o.idle(10 * time.Second)
+		if o.request("rollback", o.askRollback) {
+			o.fail("the rollback stops the service, although its undo cannot run")
+		}
+		o.idle(time.Minute)
+		o.mustTake("rollback")
+		o.checkServing(0)
+	})
+}
+
 func TestOutage_NothingDue(t *testing.T) {
 	playOutage(t, 1, func(o *operator) {
 		o.begin()
