@@ -95,7 +95,7 @@ func attemptWait(p ledger.Picture, w *WaitingFor, back []string) {
 	case a == nil:
 	case a.Silent != "":
 		w.What = "the operator: " + silentAttemptText(*a)
-		w.Since = j.Migration.Told
+		w.Since, w.Why = j.Migration.Told, silentAttemptText(*a)
 		w.Choices = append([]string{"bring " + a.Host + " back: the upgrade then continues, unless a restart has ended the migration",
 			"theseus host give-up " + a.Host + ": only if that host is switched off"}, back...)
 	case a.Job != j.ID:

@@ -319,6 +319,9 @@ func PlanOutage(u *model.Upgrade, members map[string]model.Member, expands bool,
 	case len(due) > 0:
 		c.Note = u.Archive.Service + " will be down for the offline migration " + outage.Names(due)
 	}
+	if len(due) == 0 && u.Outage.Converted() {
+		c.Note = outage.Continuation(u.Outage)
+	}
 	return Action{Op: fsm.OpOutagePlan, Body: c}
 }
 

@@ -65,7 +65,7 @@ func Standing(o *model.Outage, members map[string]model.Member) string {
 	if !o.Converted() {
 		return strings.Join(append(parts, "the data fits the old version"), "; ")
 	}
-	parts = append(parts, fmt.Sprintf("the data may no longer fit the old version, because %s has begun", Names(o.Begun)))
+	parts = append(parts, fmt.Sprintf("the data may no longer fit the old version, because the migration %s has begun", Names(o.Begun)))
 	if backups := Backups(o, members); backups != "" {
 		return strings.Join(append(parts, "the backup is "+backups), "; ")
 	}
@@ -84,4 +84,10 @@ func UndoWarning(o *model.Outage) string {
 		}
 	}
 	return fmt.Sprintf("the undo of %s may drop all writes since %s", Names(o.Begun), since)
+}
+
+// Continuation warns a run that begins on converted data. A migration's check also passes for code that is older than
+// the data, so it cannot tell a revert from a correction.
+func Continuation(o *model.Outage) string {
+	return "the migration " + Names(o.Begun) + " is not undone, so this version must fit the new form of the data"
 }

@@ -79,6 +79,10 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now mon
 		return found
 	case !answered && o.Await > 0:
 		return nil
+	case !answered && up.Outage.BarsRollback() && up.Outage.Instance(row.ID, row.Service) != nil:
+		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
+			"the outage needs it: start it; or if it is gone for good, run `theseus system ha remove "+m.Name+"`")
+		return found
 	case !answered:
 		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
 			fmt.Sprintf("start it; or leave it out with --exclude %s, then it is upgraded when it is back; "+

@@ -171,11 +171,14 @@ func outageFinding(severity model.Severity, what, remedy string) model.Finding {
 func announcement(up *model.Upgrade, planned *model.Outage, members map[string]model.Member) model.Finding {
 	hosts := outage.Hosts(outage.Stopping(planned), members)
 	if len(planned.Due) == 0 {
-		return outageFinding(model.Advice, fmt.Sprintf("%s will be down on %s until one of them is healthy on the new version",
-			planned.Package, hosts), "")
+		what := fmt.Sprintf("%s will be down on %s until one of them is healthy on the new version", planned.Package, hosts)
+		return outageFinding(model.Advice, what, "")
 	}
 	what := fmt.Sprintf("%s will be down: it stops on %s for the offline migration %s",
 		planned.Package, hosts, outage.Names(planned.Due))
+	if why := outage.Irreversible(up, members); why != "" {
+		return outageFinding(model.Advice, what, "make a backup first: a rollback needs a restore by hand, because "+why)
+	}
 	for _, c := range planned.Due {
 		if !up.Archive.Migration(c.Name).Undo {
 			return outageFinding(model.Advice, what, c.Name+" has no undo, so a rollback then needs a restore by hand")
@@ -196,11 +199,14 @@ func foreignHolds(p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
 	return found
 }
 
-// continuationFindings describes the migrations of an earlier package that have begun, and that this one does not know.
+// continuationFindings describes the migrations of earlier runs that have begun.
 func continuationFindings(up *model.Upgrade) (found []model.Finding) {
 	if !up.Outage.Converted() {
 		return nil
 	}
+	found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Advice,
+		What:   outage.Continuation(up.Outage),
+		Remedy: "to return to the old code, use `theseus system upgrade rollback` instead"})
 	for _, c := range up.Outage.Begun {
 		if up.Archive.Migration(c.Name) == nil {
 			found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
