@@ -102,9 +102,9 @@ func takeUndo(l tillLab, end badEnd, r lab.TillRelease) {
 		wantWords(l.t, out, "has no undo", "--ignore data")
 		takeRestore(l, end, r)
 	case end.served:
-		wantWords(l.t, l.rollBack(""), "may drop all writes since")
+		wantWords(l.t, l.rollBack(""), "may drop all writes since", "rolled back to "+l.running.Version())
 	default:
-		l.theseus(0, "system upgrade rollback")
+		wantWords(l.t, l.theseus(0, "system upgrade rollback"), "rolled back to "+l.running.Version())
 	}
 }
 
@@ -115,7 +115,7 @@ func takeRestore(l tillLab, end badEnd, _ lab.TillRelease) {
 		check(l.t, l.till.ForgetWrites())
 	}
 	l.clearEvents()
-	l.theseus(0, "system upgrade rollback --ignore data")
+	wantWords(l.t, l.theseus(0, "system upgrade rollback --ignore data"), "rolled back to "+l.running.Version())
 	l.wantCount("undo", 0)
 }
 

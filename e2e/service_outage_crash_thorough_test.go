@@ -73,6 +73,15 @@ var outageFaults = []outageFault{
 		l.openGate(gate)
 		check(l.t, h.PowerOn(testContext(l.t)))
 	}, map[model.OutageStage][]int{model.OutageMigrating: {8}, model.OutageUndoing: {8}}},
+	{"all power", func(l tillLab, _ *lab.Host, gate string) {
+		for _, h := range l.Hosts {
+			check(l.t, h.PowerOff(testContext(l.t)))
+		}
+		l.openGate(gate)
+		for _, h := range l.Hosts {
+			check(l.t, h.PowerOn(testContext(l.t)))
+		}
+	}, map[model.OutageStage][]int{model.OutageMigrating: {8}, model.OutageUndoing: {8}}},
 	{"split", func(l tillLab, h *lab.Host, gate string) {
 		check(l.t, h.CutLink(testContext(l.t)))
 		l.openGate(gate)

@@ -19,6 +19,7 @@ func (l tillLab) step(name string, test func(*testing.T, tillLab)) {
 		l.t = t
 		l.awaitHealthy("till")
 		l.clearEvents()
+		t.Cleanup(func() { check(t, l.till.Judge()) }) // also after another failure
 		test(t, l)
 		l.wantServing(l.running)
 		l.launch("system upgrade unstage")(0, 3) // the test may have unstaged it

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -65,6 +66,29 @@ func TestOutage_Start(t *testing.T) {
 		l.wantOrder("backup one two un-two un-one")
 		l.wantCount("un-skipped", 0)
 		l.wantCount("un-unreached", 0)
+	})
+	l.step("deadline", func(t *testing.T, l tillLab) {
+		l.closeGate("migrate")
+		_, out := l.ship(lab.TillRelease{Migrations: lab.TillMigration + "    deadline: 1s\n"}, 8, shipNow)
+		l.openGate("migrate")
+		wantWords(t, out, "run did not end within 1s", "the database may still be at work")
+		l.wantCount("undo", 0)
+		l.theseus(0, "system upgrade rollback")
+	})
+	l.step("canceled", func(t *testing.T, l tillLab) {
+		_, _, wait := l.shipUntil(inMigrating, "")
+		cancel := regexp.MustCompile(`jobs cancel [^:]+`).FindString(l.theseus(0, "system upgrade why"))
+		l.theseus(0, cancel)
+		wait(8)
+		l.openGate("migrate")
+		l.wantCount("undo", 0)
+		l.theseus(0, "system upgrade rollback")
+	})
+	l.step("instance is down", func(t *testing.T, l tillLab) {
+		l.on(l.Hosts[0], "systemctl stop till.socket till")
+		r, _ := l.ship(lab.TillRelease{}, 0, shipNow+" --ignore unhealthy")
+		l.on(l.Hosts[0], "grep -x "+r.Version()+" /run/till/version")
+		l.on(l.Hosts[0], "systemctl stop till; systemctl start till.socket worker") // they were down before
 	})
 	l.step("expand has work", func(t *testing.T, l tillLab) {
 		l.ship(lab.TillRelease{Migrations: tillExpand + lab.TillMigration}, 0, shipNow)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -114,7 +115,7 @@ func (s Till) Judge() error {
 		texts = append(texts, string(text))
 	}
 	var broken []error
-	for line := range strings.Lines(texts[0]) {
+	for _, line := range slices.Compact(slices.Sorted(strings.Lines(texts[0]))) {
 		broken = append(broken, errors.New(strings.TrimSpace(line)))
 	}
 	stored := map[string]bool{}
