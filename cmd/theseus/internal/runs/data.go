@@ -241,5 +241,19 @@ func backgroundAdvice(u client.Upgrade) string {
 
 // waitsForRetry reports whether an upgrade is blocked until an operator retries a migration.
 func waitsForRetry(u client.Upgrade) bool {
-	return (u.Status == "working" || u.RollBack == model.BackAsked) && u.Migration != nil && u.Migration.State == dataFailed
+	working := u.Status == "working" || u.RollBack == model.BackAsked
+	return working && u.Migration != nil && u.Migration.State == dataFailed && !outageFailed(*u.Migration)
+}
+
+// outageFailed reports whether only an outage explains a failed state. Its run has then failed too, although the
+// status, which a member reads first, may not say so yet.
+func outageFailed(r model.MigrationReport) (offline bool) {
+	for _, m := range r.Migrations {
+		if m.Phase == model.Offline {
+			offline = true
+		} else if m.State == dataFailed {
+			return false
+		}
+	}
+	return offline
 }

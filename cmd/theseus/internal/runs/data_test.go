@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -43,6 +44,16 @@ func TestTimeLeft_Format(t *testing.T) {
 	for seconds, want := range map[int64]string{-1: "", 0: "0s", 59: "59s", 60: "1m 0s", 150: "2m 30s", 7200: "2h 0m", 7261: "2h 1m", 200000: "2d 7h"} {
 		if got := formatTimeLeft(seconds); got != want {
 			t.Errorf("%d: %q, want %q", seconds, got, want)
+		}
+	}
+}
+
+func TestWaitsForRetry_Outage(t *testing.T) {
+	for state, want := range map[string]bool{"waiting": false, dataFailed: true} {
+		r := model.MigrationReport{State: dataFailed, Migrations: []model.MigrationProgress{
+			{Phase: model.Offline, State: "done"}, {Phase: model.Migrate, State: state}}}
+		if got := waitsForRetry(client.Upgrade{Status: "working", Migration: &r}); got != want {
+			t.Errorf("with a later migration in the state %s: got %t", state, got)
 		}
 	}
 }
