@@ -115,7 +115,8 @@ func TestPatroni_DeafHAProxy(t *testing.T) {
 	standbys := l.others(holder)
 	wantWords(t, l.on(standbys[0], "theseus service test haproxy -o table"), "add 'bind 127.0.0.1:5000' to the section 'writes'")
 	for _, h := range standbys {
-		l.on(h, `sed -i "/^listen writes/a bind 127.0.0.1:5000" /etc/haproxy/haproxy.cfg; systemctl restart haproxy`)
+		l.on(h, `sed -i "/^listen writes/a bind 127.0.0.1:5000" /etc/haproxy/haproxy.cfg`)
+		l.theseus(0, "service restart haproxy --probation 1s --on "+h.Name) // a turn records which checks work
 		l.awaitOn(h, "theseus service test haproxy -o table | grep 'a login at 127.0.0.1:5000 works'")
 	}
 	check(t, l.apt.Rebuild(testContext(t), "haproxy", "deaf", addFile("usr/lib/systemd/system/haproxy.service.d/new.conf", "[Service]",

@@ -24,7 +24,8 @@ code is 0 when every member was reverted, 8 when one could not be.
 
 After an offline migration of a service, all instances stop and its undo runs.
 That may drop writes, so a terminal is asked first.`
-	ignore := c.Flags().String("ignore", "", "with `data`, run no undo, because you have restored the service's data by hand")
+	ignore := c.Flags().String("ignore", "", "`data`: skip the undo, because you have restored the service's data by hand")
+	cli.OwnVariable(c.Flags().Lookup("ignore"))
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if c.Flags().Changed("ignore") && *ignore != model.IgnoreData {
