@@ -232,3 +232,30 @@ func TestOutage_OldVersionStaysStopped(t *testing.T) {
 	l.wantServing(r)
 	l.wantCount("undrain", 3)
 }
+
+// A later instance dies again and again, until systemd gives up on its worker. Then the instance recovers by itself.
+func TestOutage_WorkerGivesUp(t *testing.T) {
+	t.Parallel()
+	l := newTillLab(t, v100)
+	n3 := l.Hosts[2]
+	l.on(n3, addFile("/etc/systemd/system/worker.service.d/limit.conf", "[Unit]", "StartLimitIntervalSec=1h", "StartLimitBurst=3")+
+		"; systemctl daemon-reload")
+	_, _, wait := l.shipUntil(inStarting, " --health-wait 10s")
+	mend := l.fail("start-n3")
+	l.openGate("others")
+	wait(8)
+	l.awaitOn(n3, "systemctl is-failed worker")
+	mend()
+	l.awaitOn(n3, "/opt/till/till healthy till")
+	l.on(n3, "systemctl is-failed worker")
+
+	l.theseus(0, "system upgrade start --force --probation 1s --soak 0s")
+	var why string
+	l.awaitRun(func(s lab.Status) bool {
+		why = l.theseus(0, "system upgrade why")
+		return s.Completed || strings.Contains(why, "worker.service")
+	})
+	wantWords(t, why, "n3: the last health check waits, because till is not healthy: worker.service has failed")
+	l.on(n3, "systemctl reset-failed worker; systemctl start worker")
+	endsAs(t, l.awaitEnd(), model.OutcomeCompleted)
+}

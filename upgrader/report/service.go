@@ -181,6 +181,9 @@ func runFailures(p ledger.Picture, add func(member, what string)) {
 			}
 		}
 		checked[row.ID] = true
+		if in := p.Members[row.ID].Instance(row.Service); up.Phase == model.PhaseVerifying && in != nil && !in.Healthy {
+			add(row.ID, "the last health check waits, because "+in.Service+" is not healthy: "+in.Reason)
+		}
 		if row = currentRow(p, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
 			continue
 		}

@@ -187,6 +187,7 @@ func (a *Agent) verify(ctx context.Context, t *executor.Task) error {
 		if row.ID != a.Self.ID {
 			continue
 		}
+		a.monitor.BeginTrial(up, row.Service) // a skipped host has had no probation
 		r, err := a.monitor.Probe(ctx, row.Service)
 		if err != nil {
 			return err

@@ -214,8 +214,13 @@ func (mon *Monitor) onTrial(up *model.Upgrade, service string) string {
 		return ""
 	}
 	for _, row := range up.Members {
-		if row.ID == mon.Self.ID && row.Service == service && slices.Contains([]model.Step{model.StepProbation, model.StepDone}, row.Step) {
-			return pass.Target(up, row)
+		if row.ID != mon.Self.ID || row.Service != service {
+			continue
+		}
+		target := pass.Target(up, row)
+		switchedBefore := row.Step == model.StepSkipped && row.Image != target // by a failed start of this package
+		if row.Step == model.StepProbation || row.Step == model.StepDone || switchedBefore {
+			return target
 		}
 	}
 	return ""

@@ -84,10 +84,15 @@ func TestPoll_Interval(t *testing.T) {
 
 func TestOnTrial_FromOwnProbation(t *testing.T) {
 	probation := func(r *Rig) { r.Up.Members[0].Step = model.StepProbation }
+	skippedFrom := func(image string) Edit {
+		return func(r *Rig) { r.Up.Members[0].Step, r.Up.Members[0].Image = model.StepSkipped, image }
+	}
 	checkCases(t, AsIs, func(r *Rig) string { return monitorOf(r).onTrial(r.Up, "db") }, Cases{
-		"before it":     {AsIs, ""},
-		"during it":     {probation, "new"},
-		"in a rollback": {All(probation, InPhase(model.PhaseReverting)), ""},
+		"skipped after a failed start": {skippedFrom("old"), "new"},
+		"skipped from the beginning":   {skippedFrom("new"), ""},
+		"before it":                    {AsIs, ""},
+		"during it":                    {probation, "new"},
+		"in a rollback":                {All(probation, InPhase(model.PhaseReverting)), ""},
 	})
 }
 
