@@ -26,8 +26,11 @@ published = $(BIN)/release
 name      = $(1)-$(VERSION)-$(system)-$(2)
 time      = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || echo 0))
 
+# The shop's files are named one by one, because its tutorial leaves a signing key beside them.
+shop = $(addprefix examples/shop/,README.md checkout haproxy.cfg releases shop.env shop.service shop.yaml)
+
 # The documentation keeps its source layout in a release, so that its links work offline.
-pages = $(sort $(wildcard *.md)) LICENSE docs examples/kv api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
+pages = $(sort $(wildcard *.md)) LICENSE docs examples/kv $(shop) api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
 
 # APT_KEY names one or more keys of gpg, and APT_URL is the address at which the repository will be served.
 repository     = $(BIN)/apt-repository
