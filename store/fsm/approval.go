@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
@@ -63,6 +64,50 @@ func addApprovals(e entry, key []byte, more ...proof.Approval) error {
 		return err
 	}
 	return put(e.tx, bucketRecords, key, proof.Bounded(append(all, more...)))
+}
+
+// takeApprovalsBack removes the versions of some entries from all approvals, so that the end of an entry cannot bring an
+// earlier approval back into force.
+func takeApprovalsBack(e entry, entries []model.Withheld) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil || !b.takesApprovals {
+		return err
+	}
+	schedules, err := NewView(e.tx).PatchSchedules()
+	if err != nil {
+		return err
+	}
+	keys := [][]byte{keyRunApprovals}
+	for _, s := range schedules {
+		keys = append(keys, approvalsKey(s.Name))
+	}
+	for _, key := range keys {
+		if err := takeBackUnder(e, key, withheld.Versions(entries)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func takeBackUnder(e entry, key []byte, list []model.PackageVersion) error {
+	all, _, err := get[[]proof.Approval](e.tx, bucketRecords, key)
+	if err != nil {
+		return err
+	}
+	kept := []proof.Approval{}
+	changed := false
+	for _, one := range all {
+		if one.TakeBack(list) {
+			changed = true
+		}
+		if len(one.Versions) > 0 {
+			kept = append(kept, one)
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return put(e.tx, bucketRecords, key, kept)
 }
 
 // retireApprovals lets the approvals of a removed schedule count only for their own runs.

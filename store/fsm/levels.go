@@ -73,6 +73,7 @@ type behaviour struct {
 	// From level 12.
 	recordsMigrations bool // see model.MigrationRecord
 	migratesServices  bool // see model.ServiceData
+	takesApprovals    bool // withholding a version takes its approvals back
 }
 
 func behaviourAt(level int) behaviour {
@@ -99,6 +100,7 @@ func behaviourAt(level int) behaviour {
 
 		recordsMigrations: level >= DataLevel,
 		migratesServices:  level >= DataLevel,
+		takesApprovals:    level >= DataLevel,
 	}
 }
 

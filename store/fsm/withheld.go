@@ -67,7 +67,8 @@ func withhold(e entry, c model.Withheld) error {
 	return addWithheld(e, []model.Withheld{c})
 }
 
-// addWithheld stores entries, and takes them out of the open patches. A failure never replaces an operator's entry.
+// addWithheld stores entries, and takes them out of the approvals and the open patches. A failure never replaces an
+// operator's entry.
 func addWithheld(e entry, entries []model.Withheld) error {
 	if len(entries) == 0 {
 		return nil
@@ -96,6 +97,9 @@ func addWithheld(e entry, entries []model.Withheld) error {
 		}
 	}
 	if err := trimWithheld(e); err != nil {
+		return err
+	}
+	if err := takeApprovalsBack(e, entries); err != nil {
 		return err
 	}
 	return withholdFromRuns(e, entries)
@@ -170,6 +174,10 @@ func allow(e entry, c Allow) error {
 	})
 	if len(all) == 0 {
 		return ErrNotFound
+	}
+	// An entry may be older than DataLevel, or an approval may have been on its way while the entry was written.
+	if err := takeApprovalsBack(e, all); err != nil {
+		return err
 	}
 	return dropWithheld(e, all)
 }

@@ -2,6 +2,7 @@ package proof
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/model"
@@ -14,6 +15,45 @@ const ApprovalLimit = 4096
 type Approval struct {
 	model.UpdateApproval
 	Versions []string `json:"versions"` // see VersionOf
+	// Aliases holds, by entry of Versions, the other versions that its binaries have. A withheld version may be any of them.
+	Aliases map[string][]string `json:"aliases,omitempty" level:"12"`
+}
+
+// NoteAliases adds the Aliases of those of a host's updates that the approval covers.
+func (a *Approval) NoteAliases(updates []update.Update) {
+	for _, u := range updates {
+		name := VersionOf(u)
+		for _, one := range u.Binaries {
+			known := one.To == u.Version() || slices.Contains(a.Aliases[name], one.To)
+			if known || !slices.Contains(a.Versions, name) {
+				continue
+			}
+			if a.Aliases == nil {
+				a.Aliases = map[string][]string{}
+			}
+			a.Aliases[name] = append(a.Aliases[name], one.To)
+		}
+	}
+}
+
+// TakeBack removes the versions that a list withholds, and reports whether there were any.
+func (a *Approval) TakeBack(list []model.PackageVersion) bool {
+	var kept []string
+	for _, name := range a.Versions {
+		source, version, _ := strings.Cut(name, "=")
+		binaries := []model.PackageChange{{Name: source, To: version}}
+		for _, alias := range a.Aliases[name] {
+			binaries = append(binaries, model.PackageChange{Name: source, To: alias})
+		}
+		if len(update.Withheld(binaries, list, nil)) > 0 {
+			delete(a.Aliases, name)
+		} else {
+			kept = append(kept, name)
+		}
+	}
+	changed := len(kept) < len(a.Versions)
+	a.Versions = kept
+	return changed
 }
 
 // VersionOf returns the name of an update in an Approval.

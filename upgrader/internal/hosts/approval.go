@@ -113,6 +113,11 @@ func (s *Service) Approve(ctx context.Context, run string, q model.ApprovalReque
 		approval.Versions = append(approval.Versions, u.Source+"="+u.Version)
 		list.Updates[i].ApprovedBy = cmp.Or(u.ApprovedBy, by)
 	}
+	if p.Cluster.Level >= fsm.DataLevel {
+		for _, row := range up.Members {
+			approval.NoteAliases(proving.Planned(up, row.ID))
+		}
+	}
 	note := fmt.Sprintf("%s has approved %s (list %s)", by, natural.List(approval.Versions, hostrun.Few), q.Digest)
 	if q.Now {
 		note += ", and waived the rest of their bake"

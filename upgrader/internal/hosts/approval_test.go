@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -40,13 +41,6 @@ func TestApproval_CoversItsList(t *testing.T) {
 			_, err := c.Approve(t.Context(), id, model.ApprovalRequest{Digest: digest}, "ann")
 			return err
 		}
-		wantApproved := func(run, want string) {
-			t.Helper()
-			all, err := c.records.View().Approved(run, &approving.Name)
-			if got := fmt.Sprint(slices.Sorted(maps.Keys(all))); err != nil || got != want {
-				t.Errorf("for the run %s: got %s, want %s: %v", run, got, want, err)
-			}
-		}
 		c.must(fsm.OpHostWork, fsm.HostWork{ID: id, Run: 1, Member: "2", Work: model.HostWork{Packages: updatesOf("a", "b")}})
 		c.refused(approve("x"), model.Conflict, "still downloading")
 		c.move(model.PhaseRolling)
@@ -55,15 +49,15 @@ func TestApproval_CoversItsList(t *testing.T) {
 		c.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "b"}})
 		c.refused(approve(both.Digest), model.Conflict, "has changed")
 		c.refused(approve(""), model.Malformed, "digest")
-		wantApproved(id, "[]")
+		c.wantApproved(id, "[]")
 
 		one, err := c.ApprovalList(id)
 		c.ok(err)
 		c.ok(approve(one.Digest))
-		wantApproved("later", "[a=2]")
+		c.wantApproved("later", "[a=2]")
 		c.ok(c.RemoveSchedule(t.Context(), "eve"))
-		wantApproved("later", "[]")
-		wantApproved(id, "[a=2]")
+		c.wantApproved("later", "[]")
+		c.wantApproved(id, "[a=2]")
 	})
 }
 
@@ -78,4 +72,64 @@ func TestApproval_OmitsInstalled(t *testing.T) {
 			t.Errorf("got %+v, %v", list, err)
 		}
 	})
+}
+
+// planForN2 starts the approving schedule's patch, in which n2 has some work, and returns its ID.
+func (c *cluster) planForN2(work model.HostWork) string {
+	c.t.Helper()
+	c.ok(c.SetSchedule(c.t.Context(), approving, "eve"))
+	id := c.poll(1, 3)
+	c.must(fsm.OpHostWork, fsm.HostWork{ID: id, Run: 1, Member: "2", Work: work})
+	c.move(model.PhaseRolling)
+	return id
+}
+
+func (c *cluster) approveAll(id string) {
+	c.t.Helper()
+	list, err := c.ApprovalList(id)
+	c.ok(err)
+	_, err = c.Approve(c.t.Context(), id, model.ApprovalRequest{Digest: list.Digest}, "ann")
+	c.ok(err)
+}
+
+func (c *cluster) wantApproved(run, want string) {
+	c.t.Helper()
+	all, err := c.records.View().Approved(run, &approving.Name)
+	if got := fmt.Sprint(slices.Sorted(maps.Keys(all))); err != nil || got != want {
+		c.t.Errorf("for the run %s: got %s, want %s: %v", run, got, want, err)
+	}
+}
+
+func TestApproval_TakenBack(t *testing.T) {
+	work := model.HostWork{Sources: map[string]string{"dmsetup": "lvm2"},
+		Packages: append(updatesOf("a", "lvm2"), model.PackageChange{Name: "dmsetup", From: "2:1.01", To: "2:1.02"})}
+	for entry, want := range map[model.PackageVersion]string{
+		{Package: "a", Version: "2"}:                          "[lvm2=2]",
+		{Package: "a"}:                                        "[lvm2=2]",
+		{Package: "a", Version: "3"}:                          "[a=2 lvm2=2]",
+		{Package: "dmsetup", Version: "1.02", Source: "lvm2"}: "[a=2]",
+	} {
+		inCluster(t, fsm.Level, func(c *cluster) {
+			id := c.planForN2(work)
+			c.approveAll(id)
+			c.must(fsm.OpWithhold, model.Withheld{PackageVersion: entry})
+			c.wantApproved(id, want)
+			c.must(fsm.OpAllow, fsm.Allow{PackageVersion: entry, Prune: true})
+			c.wantApproved("later", want)
+		})
+	}
+}
+
+func TestApproval_NotRevivedByAllow(t *testing.T) {
+	for level, want := range map[int]string{fsm.ServingLevel: "[a=2 b=2]", fsm.DataLevel: "[b=2]"} {
+		inCluster(t, level, func(c *cluster) {
+			id := c.planForN2(model.HostWork{Packages: updatesOf("a", "b")})
+			entry := model.PackageVersion{Package: "a", Version: "2"}
+			c.must(fsm.OpWithhold, model.Withheld{PackageVersion: entry})
+			late := proof.Approval{UpdateApproval: model.UpdateApproval{Run: id}, Versions: []string{"a=2", "b=2"}}
+			c.must(fsm.OpRunApprove, fsm.RunApprove{Approval: late})
+			c.must(fsm.OpAllow, fsm.Allow{PackageVersion: entry})
+			c.wantApproved("later", want)
+		})
+	}
 }

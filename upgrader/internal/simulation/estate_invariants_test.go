@@ -38,6 +38,9 @@ func ownersIn(s state) map[string][]owner {
 }
 
 func (w *world) checkEstateCommand(before state) {
+	if w.judge != nil {
+		w.judge.noteWithheld()
+	}
 	old, now := ownersIn(before), ownersIn(w.state)
 	for id, owners := range now {
 		if len(owners) > 1 {

@@ -146,7 +146,8 @@ func (y *year) approveList(up *model.Upgrade, now bool) (news bool) {
 	})
 	for _, u := range list.Updates {
 		r := y.archive[u.Packages[0]][number(u.Version)]
-		news = news || !y.judge.approved[consent{scopeOf(up), r}]
+		c := consent{scopeOf(up), r}
+		news = news || !y.judge.approved[c] || y.judge.takenBack[c]
 		y.judge.noteApproval(up, r, now)
 	}
 	y.approved = time.Now()

@@ -93,6 +93,7 @@ func (j *judge) guarded(m *member) bool {
 func (j *judge) noteApproval(up *model.Upgrade, r *release, waives bool) {
 	c := consent{scopeOf(up), r}
 	j.approved[c] = true
+	delete(j.takenBack, c)
 	if !waives {
 		return
 	}
@@ -100,6 +101,34 @@ func (j *judge) noteApproval(up *model.Upgrade, r *release, waives bool) {
 	for _, m := range j.w.members {
 		t := j.trialOf(m, r)
 		t.waivedFor = append(t.waivedFor, c.scope)
+	}
+}
+
+// noteWithheld takes back the approvals of the versions that are withheld now.
+func (j *judge) noteWithheld() {
+	if len(j.approved) == 0 {
+		return
+	}
+	all, err := j.w.records.View().Withheld()
+	if err != nil {
+		j.w.fail("read the withheld versions: %v", err)
+	}
+	for _, w := range all {
+		for _, name := range withSiblings(w.Package) {
+			for n, r := range j.w.archive[name] {
+				if w.Version == "" || number(w.Version) == n {
+					j.takeBack(r)
+				}
+			}
+		}
+	}
+}
+
+func (j *judge) takeBack(r *release) {
+	for c := range j.approved {
+		if c.release == r {
+			j.takenBack[c] = true
+		}
 	}
 }
 

@@ -23,6 +23,7 @@ type judge struct {
 	banned    map[*release]string // says what a person has done to withhold it
 	approved  map[consent]bool
 	waived    map[consent]bool
+	takenBack map[consent]bool  // it was withheld after its approval
 	accepted  map[*release]bool // the operator has accepted its defect
 	blackouts []blackout
 	monitoring
@@ -47,7 +48,8 @@ type trial struct {
 func newJudge(w *world) *judge {
 	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*release]time.Time{},
 		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[consent]bool{}, accepted: map[*release]bool{},
-		missed: map[onHost]time.Time{}, waived: map[consent]bool{}, monitoring: monitoring{fired: map[string]int{}}}
+		missed: map[onHost]time.Time{}, waived: map[consent]bool{}, takenBack: map[consent]bool{},
+		monitoring: monitoring{fired: map[string]int{}}}
 }
 
 // noteChange is called before a host gets another version, by any tool.
@@ -199,6 +201,8 @@ func (j *judge) objection(up *model.Upgrade, m *member, name string, n int) stri
 		return "it is on the list of withheld versions"
 	case (o.HoldAfter > 0 || o.RequireApproval) && !approved:
 		return "nobody has approved it"
+	case o.RequireApproval && j.takenBack[consent{scopeOf(up), r}]:
+		return "it was withheld after its approval"
 	}
 	if why := j.unproven(up, m, name, n); why != "" {
 		return why

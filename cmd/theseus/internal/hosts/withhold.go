@@ -24,7 +24,8 @@ func withholdCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 Patches leave it out on all hosts, with the other binaries of its source and the updates that need
 it, and install the rest. That includes patches that have begun. A later version is not withheld;
-without VERSION all are, until theseus host allow. A host that has the version keeps it.`
+without VERSION all are, until theseus host allow. A host that has the version keeps it.
+An approval of the version is taken back, and does not return when it is allowed.`
 	reason := c.Flags().String("reason", "", "why, for the list and the audit trail")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		switch {
