@@ -3,9 +3,11 @@ package rollout
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -46,6 +48,30 @@ func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 	c.since = now
 	c.stands = bake.Wait != nil
 	return c.base
+}
+
+// awaitedFirstHost says why a host that follows must wait for a turn of another run, or returns "". That turn has taken a
+// first host out, or may explain its unhealthy service. Only its end shows whether the first host is ill.
+func awaitedFirstHost(u *model.Upgrade, e lease.Estate, follower string) string {
+	first := u.Options.First
+	if slices.Contains(first, follower) {
+		return ""
+	}
+	if order := u.Archive.Hosts; order != nil && order.Scheduled != nil {
+		first = slices.Concat(first, order.Scheduled.First) // those of a catch-up take no part in it
+	}
+	for _, id := range first {
+		for _, l := range e.Leases() {
+			if l.Run == nil || l.Run.ID == u.ID {
+				continue
+			}
+			excused := func(in model.Instance) bool { return !in.Healthy && lease.Counterpart(e.Members[l.Host], in) != nil }
+			if l.Host == id || slices.ContainsFunc(e.Members[id].Services, excused) {
+				return "the first host " + e.Members[id].Name + " cannot be judged while " + e.Describe(l)
+			}
+		}
+	}
+	return ""
 }
 
 // sickFirstHost describes a first host that reports an unhealthy service after the bake, or returns "".

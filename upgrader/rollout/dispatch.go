@@ -76,6 +76,8 @@ func withdrawUnclaimed(v Situation) Action {
 			why = "it does not answer"
 		case v.stuck():
 			why = "the time limit has passed"
+		default:
+			why = awaitedFirstHost(v.U, v.Estate, turn.Member)
 		}
 		if why != "" {
 			return Action{Op: fsm.OpTurnWithdraw, Body: fsm.TurnRef{ID: v.U.ID, Member: turn.Member, Attempt: turn.Attempt,

@@ -44,6 +44,9 @@ func (v Situation) candidates() (all []candidate) {
 		if why != "" && !rule.Leased(row.ID) && !c.Passing {
 			c.Why = why
 		}
+		if awaited := awaitedFirstHost(v.U, v.Estate, row.ID); awaited != "" && c.Why == "" {
+			c.Hold = lease.Hold{Why: awaited, Passing: true}
+		}
 		if v.Held[row.ID] != "" {
 			c.Hold = lease.Hold{Why: v.closedTo(row.ID), Passing: true}
 		}

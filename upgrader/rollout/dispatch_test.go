@@ -82,3 +82,51 @@ func TestDispatch_FortyHosts(t *testing.T) {
 		t.Errorf("%d hosts were out at once", widest)
 	}
 }
+
+// n1 has baked for n2. Another run has a turn on some host; n3 shares a cluster with n1.
+func TestDispatch_FirstHostInOtherTurn(t *testing.T) {
+	for name, c := range map[string]struct {
+		out                 string
+		ill, catchUp, waits bool
+	}{
+		"first host":                {out: "n1", waits: true},
+		"first host of a catch-up":  {out: "n1", catchUp: true, waits: true},
+		"peer of an ill first host": {out: "n3", ill: true, waits: true},
+		"peer of a healthy one":     {out: "n3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			member := func(id, cluster string, healthy bool) model.Member {
+				return model.Member{ID: id, Name: id, Services: []model.Instance{{Service: "db", Cluster: cluster, Healthy: healthy}}}
+			}
+			members := map[string]model.Member{"n1": member("n1", "a", !c.ill), "n2": member("n2", "b", true), "n3": member("n3", "a", true)}
+			reboot := func(id string) *model.Upgrade {
+				return &model.Upgrade{ID: id, Runs: 1, Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Reboot: model.RebootAlways}},
+					Options: model.Options{Deadline: time.Hour, More: map[string]string{model.OptionParallel: "2"}}}
+			}
+			other := reboot("other")
+			other.Turn = &model.Turn{Member: c.out, Claimed: true}
+			up := reboot("own")
+			up.Members = HostRows(up, map[string]model.Member{"n2": members["n2"]}, nil, "")
+			if c.catchUp {
+				up.Archive.Hosts.Scheduled = &model.ScheduledPatch{Purpose: model.PatchCatchUp, First: []string{"n1"}}
+			} else {
+				up.Options.First = []string{"n1"}
+				up.Bake = &model.Bake{Over: true}
+			}
+			estate := lease.Estate{Members: members, Runs: []*model.Upgrade{up, other}}
+			s := Observed{Me: "n1", Leading: true, Open: true, Members: members, Estate: estate,
+				Answered: map[string]bool{"n1": true, "n2": true, "n3": true}}
+
+			if a := Dispatch(up, s); (a.Op == fsm.OpTurnLease) == c.waits {
+				t.Errorf("the leader proposes %+v", a)
+			}
+			if why := Yields(up, estate, nil); (why != "") != c.waits {
+				t.Errorf("the run's deadline stands for %q", why)
+			}
+			up.Turn = &model.Turn{Member: "n2"}
+			if a := Dispatch(up, s); (a.Op == fsm.OpTurnWithdraw) != c.waits {
+				t.Errorf("with a turn that is not claimed, the leader proposes %+v", a)
+			}
+		})
+	}
+}

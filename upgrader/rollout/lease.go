@@ -58,6 +58,9 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 		if u.Runs == 0 || !v.YetToGo(row) || !due {
 			continue
 		}
+		if awaited := awaitedFirstHost(u, e, row.ID); awaited != "" {
+			return awaited
+		}
 		switch hold := rule().Hold(row.ID, kind.Of(u).Reboots(u.Archive, row)); {
 		case hold.Why == "" && takesAny:
 			return ""

@@ -20,7 +20,8 @@ type judge struct {
 	seen      map[*release]time.Time // when a host first had it in its lists
 	missed    map[onHost]time.Time   // when a host first told Theseus that it was withdrawn
 	ill       map[*member]time.Duration
-	banned    map[*release]string // says what a person has done to withhold it
+	claimed   map[*member]time.Time // when its last turn began
+	banned    map[*release]string   // says what a person has done to withhold it
 	approved  map[consent]bool
 	waived    map[consent]bool
 	takenBack map[consent]bool  // it was withheld after its approval
@@ -49,6 +50,7 @@ func newJudge(w *world) *judge {
 	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*release]time.Time{},
 		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[consent]bool{}, accepted: map[*release]bool{},
 		missed: map[onHost]time.Time{}, waived: map[consent]bool{}, takenBack: map[consent]bool{},
+		claimed:    map[*member]time.Time{},
 		monitoring: monitoring{fired: map[string]int{}}}
 }
 
@@ -147,6 +149,7 @@ func (j *judge) firstHosts(o model.PatchOptions) (first []*member) {
 
 // checkTurn requires that a turn begins in its schedule's present window, and on one of its present hosts.
 func (j *judge) checkTurn(up *model.Upgrade, m *member) {
+	j.claimed[m] = time.Now()
 	j.checkUnheld(up, m)
 	if up.Archive.Hosts.Scheduled == nil {
 		return
@@ -242,7 +245,7 @@ func (j *judge) unproven(up *model.Upgrade, m *member, name string, n int) strin
 		case first.platform != m.platform, first.absent[name]:
 		case j.trialOf(first, r).wentBack:
 			return first.id + " has gone back from it"
-		case has && j.ill[first] > lag && (first.broken || j.trialOf(first, r).agentRan):
+		case has && j.isIllWith(first, r) && !j.brokeInLaterTurn(first, m):
 			return first.id + " is ill with it"
 		case j.hasBaked(up, first, r):
 			tried = true
@@ -255,6 +258,19 @@ func (j *judge) unproven(up *model.Upgrade, m *member, name string, n int) strin
 		return fmt.Sprintf("it is untried, and has waited for only %s", waited)
 	}
 	return ""
+}
+
+func (j *judge) isIllWith(first *member, r *release) bool {
+	counts := first.broken || j.trialOf(first, r).agentRan
+	return counts && j.ill[first] > lag
+}
+
+// brokeInLaterTurn reports whether a first host has become ill in an open turn that began after the turn of m. That turn of m
+// finishes, because nothing tells such an illness from a restart yet. Two turns that begin within a second have no order.
+func (j *judge) brokeInLaterTurn(first, m *member) bool {
+	_, isOut := j.w.Estate().Of(first.id)
+	began := j.claimed[first]
+	return isOut && began.After(j.claimed[m].Add(-time.Second)) && j.ill[first] <= time.Since(began)
 }
 
 // cannotTake reports whether a patch of a first host would fail to give it a version.
