@@ -63,6 +63,7 @@ const buttons = {
   "bake-stopped": [undo],
   "bake-fault": [undo],
   "maintenance": [putBack],
+  "maintenance-missed": [putBack],
   "paused": [resume, stop],
   "staged": [staged],
   "approval": [approve],

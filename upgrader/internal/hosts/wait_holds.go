@@ -7,7 +7,6 @@ import (
 	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // This file finds the waits for blackouts and alerts, in runs of every kind.
@@ -19,11 +18,13 @@ func alertWaits(f facts) (all []wait) {
 		for _, h := range f.HoldsOf(up, f.now) {
 			stopsBake := dispatch.Baking(up) && len(h.First) > 0
 			stopsTurn := slices.ContainsFunc(due, func(other hold.Hold) bool { return other.Cause == h.Cause && other.Name == h.Name })
-			mayBegin := up.Paused == nil && up.Turn == nil && schedule.Open(up.Options, f.now)
-			if h.Cause == model.WaitBlackout || !stopsBake && !(stopsTurn && mayBegin) {
+			since := max(h.Since, up.Since)
+			_, hadWindow := f.firstOpening(up, since)
+			costsTurn := stopsTurn && hadWindow && up.Paused == nil && up.Turn == nil
+			if h.Cause == model.WaitBlackout || !(stopsBake || costsTurn) {
 				continue
 			}
-			w := f.newWait(h.Cause, "alerts/"+h.Name+"/"+up.ID, up.ID, max(h.Since, up.Since), h.Why, h.Hosts...)
+			w := f.newWait(h.Cause, "alerts/"+h.Name+"/"+up.ID, up.ID, since, h.Why, h.Hosts...)
 			w.names = []string{h.Name}
 			if h.Cause == model.WaitAlert && hostrun.Updates(up) && f.hasPatched(up, f.Holds.Source(h.Name).On) {
 				w.Cause = "alert-bake"

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
@@ -99,9 +100,7 @@ func heldRuns(f facts) (all []wait) {
 			all = append(all, f.newWait("staged", "staged/"+up.ID, up.ID, up.Since, ""))
 		}
 		for _, m := range f.Maintenances() {
-			if m.Step == model.MaintenanceEntered && f.heldByHost(up, m.Member) {
-				all = append(all, f.newWait("maintenance", "maintenance/"+m.Member, up.ID, max(m.Since, up.Since), "", m.Member))
-			}
+			all = append(all, f.heldByMaintenance(up, m))
 		}
 		for _, row := range up.Members {
 			held := cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Wait, legacy.HeldBy(up, row))
@@ -115,13 +114,45 @@ func heldRuns(f facts) (all []wait) {
 	return all
 }
 
-// heldByHost reports whether a run would begin a turn if a host were not out.
-func (f facts) heldByHost(up *model.Upgrade, id string) bool {
-	if up.Phase != model.PhaseRolling || up.Turn != nil || !f.Active(up, f.now) {
-		return false
+// firstOpening returns when a run's window was first open since a cause began, and whether that time has come. From then on
+// the cause calls for as long as it stands, also between windows, because it would cost the next one too.
+func (f facts) firstOpening(up *model.Upgrade, since string) (at time.Time, hasCome bool) {
+	at = inWindow(up, timetext.Stored(since))
+	return at, !at.After(f.now)
+}
+
+// heldByMaintenance returns the wait of a run that would begin a turn if a host were not out, or of a schedule's patch that has
+// given up on that host.
+func (f facts) heldByMaintenance(up *model.Upgrade, m model.Maintenance) wait {
+	if m.Step != model.MaintenanceEntered || up.Turn != nil {
+		return wait{}
 	}
+	key, since := "maintenance/"+m.Member, max(m.Since, up.Since)
+	if up.ScheduledTry > 1 { // the call goes on from the try that gave up
+		since = m.Since
+	}
+	opened, hadWindow := f.firstOpening(up, since)
+	waits := up.Phase == model.PhaseRolling && hadWindow && rollout.Active(up, opened) && !f.Held(up, f.now)
+	gaveUp := up.Phase == model.PhaseFailed && m.Since <= up.Ended && f.hasSchedule(up)
+	switch {
+	case waits && !up.Options.Beside(), waits && f.holdsNeighbour(up, m.Member):
+		return f.newWait("maintenance", key, up.ID, since, "", m.Member)
+	case gaveUp && f.holdsNeighbour(up, m.Member):
+		return f.newWait("maintenance-missed", key, up.ID, m.Since, "", m.Member)
+	}
+	return wait{}
+}
+
+// hasSchedule reports whether a run was started by a schedule that still exists.
+func (f facts) hasSchedule(up *model.Upgrade) bool {
+	scheduled := up.Archive.Hosts.Scheduled
+	return scheduled != nil && scheduleNamed(f.schedules, scheduled.Schedule) != nil
+}
+
+// holdsNeighbour reports whether a host of a run is held up, and shares a group with the host that is out.
+func (f facts) holdsNeighbour(up *model.Upgrade, id string) bool {
 	near := f.Estate().Rule(lease.Lease{Run: up}, lease.Seen{}).Neighbours(id)
-	return !up.Options.Beside() || slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool {
 		bothVote := !f.Members[id].Observer && !f.Members[row.ID].Observer
 		return row.Waits != "" && (near[row.ID] || bothVote)
 	})

@@ -51,6 +51,7 @@ func waitTable() []waitRow {
 		return append([]model.Choice{{When: when, Command: command}}, more...)
 	}
 	remove := or("if it is gone for good", "theseus system ha remove HOST")
+	exit := or("once that work is done", "theseus host maintenance exit HOST")
 	takeBack := or("to take the patch back", undo)
 	accept := or("to go on regardless", "theseus run resume ID --ignore alerts")
 	cure := or("if a newer version cures it", "theseus host patch --only PACKAGE --ignore unhealthy")
@@ -73,8 +74,9 @@ func waitTable() []waitRow {
 		{cause: "bake-stopped", after: afterDeadline, text: stands, command: "sudo systemctl start NAME", onHost: true,
 			choices: or("if the patch has ended it", undo)},
 		{cause: "bake-fault", after: afterDeadline, text: stands + "; repair that, or take the patch back", command: undo},
-		{cause: "maintenance", after: afterMinute, text: "RUN waits for the maintenance of HOST", command: list,
-			choices: or("once that work is done", "theseus host maintenance exit HOST")},
+		{cause: "maintenance", after: afterMinute, text: "RUN waits for the maintenance of HOST", command: list, choices: exit},
+		{cause: "maintenance-missed", after: atOnce, command: list, choices: exit,
+			text: "RUN has ended without some hosts, and HOST is still in the maintenance that held them up"},
 		{cause: "paused", after: atOnce, text: "RUN was paused by WHY", command: "theseus run resume ID",
 			choices: or("to end it instead", "theseus run stop ID")},
 		{cause: "approval", after: atOnce, text: "RUN has passed its bake, and HOSTS must wait for an approval", command: approve + " --dry-run",

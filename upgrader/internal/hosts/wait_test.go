@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +105,17 @@ func (s *scene) offered(host string, state model.UpdateState, waitsFor ...string
 		Hosts: []string{host}, WaitsFor: waitsFor, FirstSeen: s.since})
 }
 
+// gaveUpOnMaintenance has a scheduled patch that has failed, because the voter n1 is still in a maintenance.
+func (s *scene) gaveUpOnMaintenance() {
+	up := s.run()
+	up.Archive.Hosts = &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Schedule: "weekly"}}
+	up.Options.More = map[string]string{model.OptionParallel: "2"}
+	up.Phase = model.PhaseFailed
+	up.Ended = model.Stamp(monday.Add(time.Hour))
+	up.Member("2").Waits = "n1 is in maintenance"
+	s.Maintenance = &model.Maintenance{Member: "1", Step: model.MaintenanceEntered, Since: s.since}
+}
+
 func (s *scene) pause() { s.run().Paused = &model.Pause{By: "eve"} }
 
 func (s *scene) blackout(on string) {
@@ -140,8 +152,10 @@ var waitCases = map[model.WaitCause]struct {
 	"bake-fault":   {"bake/r", "run undo r", func(s *scene) { s.stands(model.BakeStopped, "needs quotes") }},
 	"maintenance": {"maintenance/1", "maintenance exit n1", func(s *scene) {
 		s.run()
-		s.Maintenance = &model.Maintenance{Member: "1", Step: model.MaintenanceEntered}
+		s.Maintenance = &model.Maintenance{Member: "1", Step: model.MaintenanceEntered, Since: s.since}
 	}},
+	"maintenance-missed": {"maintenance/1", "maintenance exit n1", (*scene).gaveUpOnMaintenance},
+
 	"paused":    {"paused/r", "run resume r", (*scene).pause},
 	"staged":    {"staged/r", "run why r", func(s *scene) { s.run().Phase = model.PhaseStaged }},
 	"relapsed":  {"ill/old", "run undo old", func(s *scene) { s.ill("2", "old") }},
@@ -325,6 +339,38 @@ func TestWaits_NotYet(t *testing.T) {
 		waitCases[cause].arrange(s)
 		if o := s.patching(); len(o.Calls) > 0 || o.Waits[0].Cause != cause || o.Waits[0].Since != s.since {
 			t.Errorf("%s: %+v", cause, o)
+		}
+	}
+}
+
+// A cause that has cost a window still calls after it. One that has begun since has held nothing up yet.
+func TestWaits_BetweenWindows(t *testing.T) {
+	for _, cause := range []model.WaitCause{"alert", "alerts-unknown", "maintenance"} {
+		for age, calls := range map[time.Duration]bool{72 * time.Hour: true, 12 * time.Hour: false} {
+			s := newScene(t)
+			s.run().Since = s.since
+			s.run().Options.Window = s.schedules[0].Window
+			s.since = model.Stamp(s.now.Add(-age))
+			waitCases[cause].arrange(s)
+			if got := s.keys(); slices.Contains(got, waitCases[cause].key) != calls {
+				t.Errorf("%s since %s: the calls are %v", cause, age, got)
+			}
+		}
+	}
+}
+
+func TestWaits_MaintenanceAfterFailedRun(t *testing.T) {
+	for name, change := range map[string]func(*scene){
+		"a later maintenance": func(s *scene) { s.Maintenance.Since = model.Stamp(s.now.Add(-time.Hour)) },
+		"a run by hand":       func(s *scene) { s.run().Archive.Hosts.Scheduled = nil },
+		"a removed schedule":  func(s *scene) { s.schedules = nil },
+		"another failure":     func(s *scene) { s.run().Member("2").Waits = "" },
+	} {
+		s := newScene(t)
+		s.gaveUpOnMaintenance()
+		change(s)
+		if got := s.keys(); len(got) > 0 {
+			t.Errorf("%s: the calls are %v", name, got)
 		}
 	}
 }

@@ -85,6 +85,23 @@ var holdStories = map[string]yearStory{
 		y.inIncident("slow", y.window)
 		y.want(y.production(), "tool3=1")
 	}},
+	"standing alert": {"", func(y *year) {
+		y.watchAlerts("env=production")
+		y.quietWeek()
+		y.inIncident("slow", func() {
+			y.unheard(y.quietWeek)
+			y.wantCallsFor("n2")
+		})
+	}},
+	"forgotten maintenance": {"", func(y *year) {
+		y.quietWeek()
+		y.enterMaintenance("n5", true)
+		y.unheard(func() {
+			y.quietWeek()
+			y.waitFor(time.Minute)
+		})
+		y.wantCallsFor("n5")
+	}},
 	"alert fires twice, and a stop": {"", func(y *year) {
 		y.watchAlerts("env=staging")
 		y.quietWeek()
