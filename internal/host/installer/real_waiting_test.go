@@ -102,6 +102,30 @@ func TestRealApt_Withdrawn(t *testing.T) {
 	})
 }
 
+// The repository lists series 2, and a pin keeps the host on series 1. It then loses the frozen 1.1.
+func TestRealApt_WithdrawnInPinnedSeries(t *testing.T) {
+	lib := func(versions ...string) (all []build) {
+		for _, version := range versions {
+			all = append(all, build{"lib", version, inMain, ""})
+		}
+		return append(all, build{"lib", "1.0", "", ""})
+	}
+	onRealHosts(t, apt.Manager{}, map[string]story{
+		"only the other series": {builds: lib("2.0"), want: "lib"},
+		"new in that series":    {builds: lib("2.0", "2.1"), want: "lib"},
+		"new in its own":        {builds: lib("1.2", "2.0")},
+	}, func(h *realHost, s story) {
+		h.debian(lib("1.1", "2.0"))
+		h.sh(pinCommand("lib", "version 1.*", 600))
+		frozen, _, err := h.freeze(everything)
+		h.Check(err)
+		h.Files("-/var/repo", "-/etc/apt/sources.list", "-/var/cache/apt")
+		h.debian(s.builds)
+		h.sh("sed -i 's/Mon, 01/Tue, 02/' /var/repo/*/Release")
+		h.wantWithdrawn(frozen, s.want)
+	})
+}
+
 func TestRealDnf_Withdrawn(t *testing.T) {
 	builds := update("lib", inMain, update("db", inMain, update("app", inMain, build{"db", "3", "later", ""})...)...)
 	onRealHosts(t, dnf.Manager{}, map[string][]build{"one of three": builds}, func(h *realHost, builds []build) {

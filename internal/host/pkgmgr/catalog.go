@@ -91,7 +91,8 @@ func (c Catalog) fate(then Catalog, one model.PackageChange, compare func(a, b s
 		}
 	}
 	for _, o := range c.Offers[one.Name] {
-		if compare(o.Version, one.To) > 0 && (!o.Aside || slices.ContainsFunc(origins, o.Repository.is)) {
+		inReach := !o.Aside || slices.ContainsFunc(origins, o.Repository.is)
+		if inReach && compare(o.Version, one.To) > 0 && !then.passedOver(one, o, compare) {
 			return Superseded
 		}
 	}
@@ -117,4 +118,14 @@ func (c Catalog) fate(then Catalog, one model.PackageChange, compare func(a, b s
 		return Offered
 	}
 	return Orphaned
+}
+
+// passedOver reports whether the freeze of a change from c has already decided against a later version, as a pin does against
+// another series. That is so if c lists it, or if its repository lists a version in between. It then replaces nothing.
+func (c Catalog) passedOver(one model.PackageChange, later Offer, compare func(a, b string) int) bool {
+	return slices.ContainsFunc(c.Offers[one.Name], func(o Offer) bool {
+		between := compare(o.Version, one.To) > 0 && compare(o.Version, later.Version) < 0
+		sameSeries := between && o.Repository.is(later.Repository)
+		return o.Version == later.Version || sameSeries
+	})
 }
