@@ -48,6 +48,9 @@ type Condition struct {
 	Guests      map[string]Container `json:"guests,omitempty"`       // their containers in any state, by name
 	RandomPorts int                  `json:"random-ports,omitempty"` // the lowest port that the kernel chooses by itself
 
+	// Enabled names the units that a link enables, and that have a file and no mask. A root helper before release 1.7 omits it.
+	Enabled []string `json:"enabled,omitempty"`
+
 	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
 	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
 	Managed   []string `json:"managed,omitempty"`   // the units of Theseus and of its services, which have their own probes
@@ -83,6 +86,7 @@ func Read(ctx context.Context) (c Condition, err error) {
 	c.At = time.Now()
 	c.RandomPorts = firstRandomPort()
 	c.UnitFiles = unitFiles()
+	c.Enabled = enabledUnits()
 	c.Sockets = unixListeners(processes)
 	c.addContainers(ctx)
 	c.Network.Parts = Parts{}

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,6 +86,38 @@ func unitFiles() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+func enabledUnits() (names []string) {
+	const dir = "/etc/systemd/system/"
+	links, _ := filepath.Glob(dir + "*.*s/*") // as in multi-user.target.wants and .requires; the pattern is valid
+	for _, link := range links {
+		name := filepath.Base(link)
+		mask, _ := os.Readlink(dir + name)
+		if _, err := os.Stat(link); err == nil && mask != os.DevNull { // the removal of a package leaves the link
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Dismissed reports whether a unit of an earlier record has stopped without dying, and was deleted, disabled or masked.
+// The caller must know that no update has done that.
+func (c Condition) Dismissed(name string, before Condition) bool {
+	if c.Unknown != "" || c.Booting || c.Died(name) {
+		return false
+	}
+	is := c.unit(name)
+	down := is.Stopped || is.Failed // some programs answer a stop with an error
+	return down && !c.Keeps(name, before)
+}
+
+// Keeps reports whether a unit still has its file and the link that enables it, as far as it had them in an earlier record.
+func (c Condition) Keeps(name string, before Condition) bool {
+	deleted := slices.Contains(before.UnitFiles, name) && !slices.Contains(c.UnitFiles, name)
+	disabled := len(c.Enabled) > 0 && slices.Contains(before.Enabled, name) && !slices.Contains(c.Enabled, name)
+	return !deleted && !disabled
 }
 
 // Died reports whether a unit that has stopped is known to have done so unasked.

@@ -1,9 +1,12 @@
 package condition
 
 import (
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 func TestLosses_Successors(t *testing.T) {
@@ -26,4 +29,16 @@ func TestLosses_Successors(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+func TestEnabledUnits(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		const etc, lib = "/etc/systemd/system/", "/lib/systemd/system/"
+		h.Files(etc+"multi-user.target.wants/", lib+"enabled.service", lib+"masked.service", lib+"disabled.service")
+		for _, name := range []string{"enabled.service", "masked.service", "removed.service"} {
+			h.Check(os.Symlink(lib+name, etc+"multi-user.target.wants/"+name))
+		}
+		h.Check(os.Symlink(os.DevNull, etc+"masked.service"))
+		fakehost.Equal(h, strings.Join(enabledUnits(), " "), "enabled.service")
+	})
 }

@@ -3,6 +3,7 @@ package baseline
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -123,6 +124,9 @@ func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err err
 		return v, err
 	}
 	now = k.withMoved(ctx, now, b.Before.Network.Parts)
+	if b.Passed != "" { // the turn would have failed for a unit that its updates had ended
+		b.Before = withoutRetired(b.Before, now, slices.Collect(maps.Keys(b.Before.Units)))
+	}
 	for _, loss := range now.Losses(b.Before) {
 		switch file := b.Before.Units[loss.Name].File; {
 		case b.Undo && file != "" && !disk.Exists(file):

@@ -68,13 +68,14 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 		w.tidy(p, k.Self.ID, now)
 		if one := w.Runs[run]; one != nil {
 			one.Tally.add(now)
+			one.noteSurvivors(now)
 		}
 	})
 	one := w.Runs[run]
 	if err != nil || one == nil || one.Start != up.Runs {
 		return Health{Unsure: "it is starting"}, err
 	}
-	e := evidence{now: now, before: one.Before, justBooted: young && now.BootID != one.Before.BootID}
+	e := evidence{now: now, before: one.expected(now), justBooted: young && now.BootID != one.Before.BootID}
 	e.addLosses()
 	e.addDown(earlier)
 	e.addDeaths(one.Tally.Deaths, services)
@@ -138,7 +139,7 @@ func (e *evidence) addLosses() {
 		case loss.Kind == condition.Warning && !keepsDying:
 		case e.now.Booting:
 			e.unsure = local.AppendMissing(e.unsure, "it is starting or shutting down")
-		case stoppedByHand(e.now, loss):
+		case stoppedByHand(e.now, loss) && !e.now.Dismissed(loss.Name, e.before): // such a unit cannot simply be started
 			e.stopped = append(e.stopped, loss.Text)
 			e.toStart = loss.Name
 		case recovering && deaths < 2, loss.Kind == condition.Unhealthy && e.disturbed():

@@ -43,6 +43,8 @@ type watch struct {
 	ByTurn  []string `json:"by-turn,omitempty"` // see Baseline
 	Unready []string `json:"unready,omitempty"` // likewise
 	Closed  bool     `json:"closed,omitempty"`  // its losses were accepted or remembered, and later ones hold nothing
+
+	Survivors []string `json:"survivors,omitempty"` // the units of Before that have run after the turn, and have not died since
 }
 
 func (k *Keeper) watchesPath() string { return filepath.Join(k.DataDir, "host-watches.json") }
@@ -99,6 +101,7 @@ func (k *Keeper) Watch(ctx context.Context, up *model.Upgrade, b Baseline) (err 
 		one.Unready = local.AppendMissing(one.Unready, b.Unready...)
 		if b.Passed != "" {
 			one.Tally.add(now)
+			one.noteSurvivors(now)
 		}
 	})
 	return err
@@ -117,6 +120,9 @@ func (w *watches) begin(up *model.Upgrade, turn string, before condition.Conditi
 			next.Turn = old.Turn
 			next.ByTurn = old.ByTurn
 			next.Unready = old.Unready
+			next.Survivors = slices.DeleteFunc(slices.Clone(old.Survivors), func(name string) bool {
+				return turn != "" && before.Units[name].Well // it has yet to outlive the further turn
+			})
 			next.Before = old.Before
 			next.Before.Network = before.Network
 		}
