@@ -83,6 +83,7 @@ type Deps struct {
 	Updates    updateLister // likewise
 	Steering   steering     // likewise
 	Calls      serviceCalls // likewise
+	Guards     guards       // likewise
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -139,6 +140,7 @@ type API struct {
 	hosts     hostRoutes
 	runs      runRoutes
 	steering  steeringRoutes
+	guards    guards
 	support   supportRoutes
 	restart   restartRoutes
 }
@@ -190,6 +192,7 @@ func (a *API) SetReady(d Deps) {
 	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
 	a.hosts.patching = d.Patching
 	a.hosts.updates = d.Updates
+	a.guards = d.Guards
 	a.steering = steeringRoutes{d.Steering}
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}

@@ -460,7 +460,7 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
-		Withholder: m.hosts, Patching: m.hosts, Updates: m.hosts, Steering: m.hosts, Setup: m.hosts,
+		Withholder: m.hosts, Patching: m.hosts, Updates: m.hosts, Steering: m.hosts, Guards: m.hosts, Setup: m.hosts,
 		Services: oneService{}, Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
 		Support:  m.collector(),
 		Restarts: failedRestart{},

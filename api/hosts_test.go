@@ -30,7 +30,8 @@ var (
 type fakeHosts struct {
 	mu    sync.Mutex // guards the fields below
 	asked []string
-	err   error // returned by every method
+	err   error    // returned by every method
+	lost  []string // by every write
 }
 
 func (h *fakeHosts) ask(format string, args ...any) error {

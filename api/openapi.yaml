@@ -137,6 +137,14 @@ components:
       content:
         application/json:
           schema: {type: object}
+    guarded:
+      description: Done.
+      content:
+        application/json:
+          schema:
+            type: object
+            properties:
+              warnings: {$ref: "#/components/schemas/LostGuards"}
     keys:
       description: The keys, and the signed list that they come from.
       content:
@@ -568,6 +576,7 @@ components:
     Restored:
       type: object
       properties:
+        warnings: {$ref: "#/components/schemas/LostGuards"}
         header:
           type: object
           properties:
@@ -981,6 +990,7 @@ components:
       type: object
       required: [name, from, until, by, state, hosts]
       properties:
+        warnings: {$ref: "#/components/schemas/LostGuards"}
         name: {type: string}
         from: {type: string, format: date-time}
         until: {type: string, format: date-time}
@@ -999,6 +1009,7 @@ components:
       type: object
       required: [name, query, by, place, hosts, firing]
       properties:
+        warnings: {$ref: "#/components/schemas/LostGuards"}
         name: {type: string}
         query: {type: string}
         "on": {type: string, description: absent for all hosts}
@@ -1015,6 +1026,10 @@ components:
         member: {type: string}
         firing: {type: array, items: {$ref: "#/components/schemas/Alert"}}
         error: {type: string}
+    LostGuards:
+      type: array
+      items: {type: string}
+      description: only in the answer to a write that takes hosts or versions out from under a guard; for display
     ApprovalList:
       type: object
       required: [run, required, updates, digest]
@@ -1232,6 +1247,7 @@ components:
         - type: object
           required: [by, since]
           properties:
+            warnings: {$ref: "#/components/schemas/LostGuards"}
             by: {type: string}
             since: {type: string, format: date-time}
             next: {type: string, format: date-time, description: "the next attempt, which starts nothing while waits is set"}
@@ -2935,7 +2951,7 @@ paths:
         content:
           application/json: {schema: {$ref: "#/components/schemas/Labels"}}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/groups:
     get:
@@ -3108,7 +3124,7 @@ paths:
       summary: End or cancel a blackout.
       parameters: [{name: name, in: path, required: true, schema: {type: string}}]
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/alerts:
     get:
@@ -3153,7 +3169,7 @@ paths:
       summary: Remove a source of alerts.
       parameters: [{name: name, in: path, required: true, schema: {type: string}}]
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/alerts/{name}/test:
     post:
@@ -3223,7 +3239,7 @@ paths:
         - {name: run, in: query, schema: {type: string}, description: "the id of a run, whose suspects are all allowed"}
         - {name: version, in: query, schema: {type: string}, description: "without it, all entries of the package"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/labels:
     post:
@@ -3241,7 +3257,7 @@ paths:
                 set: {$ref: "#/components/schemas/Labels"}
                 remove: {type: array, items: {type: string}, description: names of labels}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/schedules:
     get:
@@ -3376,7 +3392,7 @@ paths:
       parameters: [{name: name, in: query, description: "its name, which must exist; default: the one without", schema: {type: string}}]
       summary: Remove the patch schedule, if there is one. A patch that it has started continues.
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/{name}/maintenance:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -3761,7 +3777,7 @@ paths:
       parameters:
         - {name: id, in: path, required: true, description: id or name, schema: {type: string}}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/objects:
     get:

@@ -125,7 +125,7 @@ func (a *API) routeMember() {
 	r.Post(rest.Root+"/system/restart", a.write(operator, a.restart.start).WithBody())
 	r.Get(rest.Root+"/backups", a.read(viewer, a.backups.list).ThatIsCostly())
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
-	r.Post(rest.Root+"/backups/restore", a.write(admin, a.backups.restore).WithBody())
+	r.Post(rest.Root+"/backups/restore", a.write(admin, a.guarded(a.backups.restore)).WithBody())
 	r.Post(rest.Root+"/backups/restore/profiles", a.write(admin, a.restores.restore).Asks("profile", "backup", "dry-run", "force").WithBody())
 	r.Delete(rest.Root+"/backups/restore/gaps", a.write(admin, a.dismissGaps))
 	r.Get(rest.Root+"/backups/schedule", a.read(viewer, a.schedule.get))
@@ -290,5 +290,5 @@ func (a *API) routeConsensus() {
 	r.Post(consensus+"/enroll", a.open(a.gate.whenStarted(a.gate.unlessStopped(a.invites.enroll))).WithBody())
 	r.Post(consensus+"/transfer", a.write(operator, c.transfer).WithBody())
 	r.Put(consensus+"/node/{id}/role", a.write(admin, c.setRole).WithBody())
-	r.Delete(consensus+"/node/{id}", a.write(admin, c.removeMember))
+	r.Delete(consensus+"/node/{id}", a.write(admin, a.guarded(c.removeMember)))
 }

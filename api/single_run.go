@@ -28,10 +28,15 @@ func (d Deps) withDefaults() Deps {
 	d.Clients = cmp.Or[clientChecks](d.Clients, single)
 	d.Updates = cmp.Or[updateLister](d.Updates, single)
 	d.Calls = cmp.Or[serviceCalls](d.Calls, single)
+	d.Guards = cmp.Or[guards](d.Guards, single)
 	return d
 }
 
 func (*singleRun) ServiceCalls() ([]string, error) { return nil, nil }
+
+func (*singleRun) WatchGuards() (func() ([]string, error), error) {
+	return func() ([]string, error) { return nil, nil }, nil
+}
 
 func (s *singleRun) ListOn(ctx context.Context, selector string, _ bool) ([]model.Host, error) {
 	if selector != "" {

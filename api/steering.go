@@ -30,11 +30,11 @@ func (a *API) routeSteering() {
 	const blackouts, alerts, approval = rest.Root + "/blackouts", rest.Root + "/alerts", rest.Root + "/runs/{id}/approval"
 	r, s := a.router, &a.steering
 	r.Get(blackouts, a.read(viewer, s.served(s.blackouts)))
-	r.Put(blackouts+"/{name}", a.write(operator, s.served(s.setBlackout)).WithBody())
-	r.Delete(blackouts+"/{name}", a.write(operator, s.served(s.removeBlackout)))
+	r.Put(blackouts+"/{name}", a.write(operator, a.gate.reread(a.guarded(s.served(s.setBlackout)))).WithBody())
+	r.Delete(blackouts+"/{name}", a.write(operator, a.gate.reread(a.guarded(s.served(s.removeBlackout)))))
 	r.Get(alerts, a.read(viewer, s.served(s.alerts)))
-	r.Put(alerts+"/{name}", a.write(admin, s.served(s.setAlerts)).WithBody())
-	r.Delete(alerts+"/{name}", a.write(admin, s.served(s.removeAlerts)))
+	r.Put(alerts+"/{name}", a.write(admin, a.gate.reread(a.guarded(s.served(s.setAlerts)))).WithBody())
+	r.Delete(alerts+"/{name}", a.write(admin, a.gate.reread(a.guarded(s.served(s.removeAlerts)))))
 	r.Post(alerts+"/{name}/test", a.write(operator, s.served(s.testAlerts)))
 	r.Get(approval, a.read(viewer, s.served(s.approvalList)).ThatIsCostly())
 	r.Post(approval, a.write(operator, s.served(s.approve)).WithBody())

@@ -34,6 +34,7 @@ type Client struct {
 	others    []*Client
 	from      *atomic.Int32 // endpoint to try first: 0 is c, n is others[n-1]
 
+	warn       func(string)            // see WithWarnings
 	upgrade    string                  // see ForUpgrade
 	run        string                  // see ForRun
 	lastStaged *atomic.Pointer[string] // the package staged last, which Start applies to; cleared once it is started or unstaged

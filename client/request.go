@@ -148,6 +148,9 @@ func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
 		a, err = member.once(ctx, r)
 		return err
 	})
+	if err == nil && r.method != http.MethodGet {
+		c.passWarnings(a.body)
+	}
 	return a, err
 }
 

@@ -131,7 +131,8 @@ func (d *daemon) open(ctx context.Context) error {
 		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
 		Support: d.collector(), Process: metricsSource{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
 		Restarts: restarts{u, d.jobs}, Hosts: u.Hosts, Estate: u.Hosts, Runs: u.Status, RunControl: u.Control, Roles: d.node,
-		Withholder: u.Hosts, Setup: u.Hosts, Patching: u.Hosts, Updates: u.Hosts, Steering: u.Hosts, Clients: u, DataDir: d.conf.DataDir,
+		Withholder: u.Hosts, Setup: u.Hosts, Patching: u.Hosts, Updates: u.Hosts, Steering: u.Hosts, Guards: u.Hosts,
+		Clients: u, DataDir: d.conf.DataDir,
 		Calls: u.Status,
 	})
 	d.rewatch()

@@ -188,6 +188,20 @@ func (p *Page) Confirm(button string) error {
 	return err
 }
 
+// ConfirmWarned is like Confirm for a write that is done with a warning. It closes the warning.
+func (p *Page) ConfirmWarned(button, warning string) error {
+	if err := p.do(chromedp.Click(fmt.Sprintf(`//dialog//button[contains(., %q)]`, button))); err != nil {
+		return fmt.Errorf("confirm with %q: %w", button, err)
+	}
+	if err := p.Await(warning); err != nil {
+		return err
+	}
+	if err := p.do(chromedp.Click(`//dialog//button[contains(., "Close")]`)); err != nil {
+		return fmt.Errorf("close the warning: %w", err)
+	}
+	return p.do(chromedp.WaitVisible(`//body[not(//dialog)]`))
+}
+
 // Choose selects a file in the page's file input.
 func (p *Page) Choose(file string) error {
 	if err := p.do(chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{file}, chromedp.NodeReady)); err != nil {

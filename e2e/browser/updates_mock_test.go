@@ -91,6 +91,8 @@ func answersOfUpdates() map[string]any {
 		"runs/staging/approval": list,
 		"POST hosts/patch":      plan,
 		"POST hosts/undo":       plan,
+		"POST hosts/labels":     map[string][]string{"warnings": {"blackouts/fair: it will no longer hold host99"}},
+		"DELETE hosts/withheld": map[string][]string{"warnings": {"withheld: later patches may install zlib"}},
 	})
 	return answers
 }

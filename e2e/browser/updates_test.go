@@ -111,7 +111,7 @@ func answersCalls(o operator) {
 
 	o.check(o.Click("Name the bad update"))
 	o.check(o.Mark("redis"))
-	o.check(o.Confirm("Allow the others"))
+	o.check(o.ConfirmWarned("Allow the others", "may install zlib"))
 	o.sent("DELETE hosts/withheld?package=zlib&version=1%2Bb1")
 
 	o.submits("Withhold openssl", "Withhold", "reason", "slow")
@@ -159,7 +159,7 @@ func changesSettings(o operator) {
 	o.check(o.Mark("host99"))
 	o.check(o.Fill("set", "env=staging rack=2"))
 	o.sees("label")
-	o.check(o.Confirm("Save the labels"))
+	o.check(o.ConfirmWarned("Save the labels", "no longer hold host99"))
 	o.sent(`POST hosts/labels {"hosts":["host99"],"set":{"env":"staging","rack":"2"},"remove":[]}`)
 }
 

@@ -1,15 +1,27 @@
 // The one open dialog of a view. It belongs to the view, so that it outlasts the row or the call whose button has opened it.
 import { html, useState } from "./html.js";
+import { Prose } from "./parts/prose.js";
+import { Question } from "./parts/question.js";
+
+// Warnings takes the place of a dialog whose write has taken hosts or versions out from under a guard.
+const Warnings = ({ warnings, close }) => html`<${Question} title="Done, with a warning" close=${close}>
+  ${warnings.map((text) => html`<p class="caution" role="alert" key=${text}><${Prose} text=${text} /></p>`)}
+<//>`;
 
 // useDesk returns what buttons and dialogs share. changes counts the writes, so that a view can read again after each.
 export function useDesk(session) {
   const [shown, show] = useState(null);
   const [changes, setChanges] = useState(0);
   const changed = () => setChanges((count) => count + 1);
-  const send = (...request) => session.client.send(...request).finally(changed);
   const open = (Dialog, props) => show({ Dialog, props, key: Symbol() });
+  const warn = (warnings) => warnings?.length > 0 && open(Warnings, { warnings });
+  const send = async (...request) => {
+    const answer = await session.client.send(...request).finally(changed);
+    warn(answer?.warnings);
+    return answer;
+  };
   const close = () => show((now) => (now === shown ? null : now)); // a late answer must not close the next dialog
-  const desk = { session, changes, changed, send, open };
+  const desk = { session, changes, changed, send, open, warn };
   return { ...desk, dialog: shown && html`<${shown.Dialog} key=${shown.key} ...${shown.props} desk=${desk} close=${close} />` };
 }
 

@@ -39,6 +39,16 @@ func (a *App) With(c *cobra.Command, do func(*client.Client) error) error {
 	return do(api)
 }
 
+// WithGuards is like With for a command that can take hosts or versions out from under a guard. The cluster's warnings
+// follow the command's result, or precede its error if only a later request has failed.
+func (a *App) WithGuards(c *cobra.Command, do func(*client.Client) error) error {
+	var warnings []string
+	note := func(warning string) { warnings = append(warnings, "warning: "+warning) }
+	err := a.With(c, func(api *client.Client) error { return do(api.WithWarnings(note)) })
+	a.TellAll(warnings)
+	return err
+}
+
 // Tell writes a message to stderr if err is nil. It returns err.
 func (a *App) Tell(err error, format string, args ...any) error {
 	if err == nil {

@@ -57,7 +57,8 @@ func Command(a *cli.App) *cobra.Command {
 				return fmt.Errorf("this host is a member, but --self-upgrade has failed: %w", err)
 			}
 		}
-		if err := Label(c.Context(), config, labels); err != nil {
+		warn := func(warning string) { a.Tell(nil, "warning: %s", warning) }
+		if err := Label(c.Context(), config, labels, warn); err != nil {
 			a.Tell(nil, "this host is a member, but its labels were not set: repeat this command, or use `theseus host label`")
 			return cli.TooNew(err, "labels")
 		}

@@ -32,8 +32,8 @@ func localClient(c *Config) (*client.Client, error) {
 	return client.New(client.Config{Endpoint: c.Endpoint(), CA: []byte(local.CA), Token: local.Token})
 }
 
-// Label sets labels on this host, if there are any.
-func Label(ctx context.Context, c *Config, labels model.Labels) error {
+// Label sets labels on this host, if there are any. warn gets the guards that the host loses with its old labels.
+func Label(ctx context.Context, c *Config, labels model.Labels, warn func(string)) error {
 	if len(labels) == 0 {
 		return nil
 	}
@@ -42,6 +42,6 @@ func Label(ctx context.Context, c *Config, labels model.Labels) error {
 		return err
 	}
 	defer api.Close()
-	_, err = api.Write(ctx, http.MethodPost, "system/labels", labels, nil)
+	_, err = api.WithWarnings(warn).Write(ctx, http.MethodPost, "system/labels", labels, nil)
 	return err
 }

@@ -48,7 +48,8 @@ func HandBack(ctx context.Context, root string) (notes []string, err error) {
 	if err := takeover.End(ctx, root); err != nil || !taken {
 		return nil, err
 	}
-	return []string{"the host's own automatic updates follow their settings again"}, nil
+	return []string{"the host's own automatic updates follow their settings again: " +
+		"no first host, approval, blackout, alert or withheld version holds them"}, nil
 }
 
 // otherUpdaters announces the programs that install updates without asking the cluster.

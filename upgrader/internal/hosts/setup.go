@@ -54,7 +54,7 @@ type applying struct {
 	by         string
 	now        time.Time
 	have, want model.Setup
-	after      model.Setup // the schedules, blackouts and alerts that the cluster will have
+	after      model.Setup // the schedules, blackouts, alerts and withheld versions that the cluster will have
 	plan       *estatefile.Plan
 	p          ledger.Picture
 	// relabels is set if the file changes a label. Otherwise an unchanged entry is not checked again, so that every export applies.
@@ -82,7 +82,7 @@ func (s *Service) PlanSetup(ctx context.Context, plan *estatefile.Plan, want mod
 			return err
 		}
 	}
-	return a.warnOfEffects(p)
+	return a.warnOfEffects()
 }
 
 func (a *applying) schedules() error {
@@ -138,6 +138,7 @@ func (a *applying) versions() error {
 	checked := map[model.WithholdRequest]model.Withheld{}
 	return estatefile.Withheld.Plan(a.plan, a.want.Withheld, estatefile.Records[model.WithholdRequest]{
 		Have:  a.have.Withheld,
+		After: &a.after.Withheld,
 		Limit: limit,
 		Check: func(old *model.WithholdRequest, q model.WithholdRequest) (model.WithholdRequest, error) {
 			q.Reason = strings.TrimSpace(q.Reason)

@@ -3,14 +3,13 @@ package hosts
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/theseusd/theseus/internal/estate/estatefile"
 	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -20,33 +19,62 @@ import (
 // This file warns of those effects of an estate file that its difference does not show.
 
 // warnOfEffects compares the planned estate with the present one.
-func (a *applying) warnOfEffects(before ledger.Picture) error {
+func (a *applying) warnOfEffects() error {
 	if len(a.plan.Steps()) == 0 {
 		return nil
 	}
-	a.p.Holds.Blackouts = nil
-	for _, b := range a.after.Blackouts {
-		a.p.Holds.Blackouts = append(a.p.Holds.Blackouts, hold.Blackout{Blackout: b})
-	}
-	a.warnOfFreedHosts(before)
-	old, err := resolveSchedules(before, a.have.Schedules)
+	before, err := a.readGuards()
 	if err != nil {
 		return err
 	}
-	planned, err := resolveSchedules(a.p, a.after.Schedules)
+	after, err := a.plannedGuards()
 	if err != nil {
 		return err
 	}
-	for _, s := range planned {
-		a.warnOfSchedule(s, scheduleNamed(old, s.Name))
-		a.warnOfOverlap(s, planned)
+	guardChange{before: before, after: after, now: a.now, warn: a.plan.Warn}.compare()
+	for _, s := range after.schedules {
+		old := scheduleNamed(before.schedules, s.Name)
+		changes := old == nil || !sameSchedule(old.inUTC(), s.PatchSchedule)
+		if changes && !s.nextFree(after.Picture, a.now).After(a.now) {
+			a.plan.Warn(model.SectionSchedules, s.Name, "its window is open, so a patch can start at once")
+		}
+		a.warnOfOverlap(s, after.schedules)
 	}
-	for _, s := range old {
-		if err := a.warnOfRuns(s, scheduleNamed(planned, s.Name)); err != nil {
+	for _, s := range before.schedules {
+		if err := a.warnOfRuns(s, scheduleNamed(after.schedules, s.Name)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// inUTC returns the schedule as an estate file has it.
+func (s scheduleFacts) inUTC() model.PatchSchedule {
+	s.Window = inUTC(s.Window)
+	return s.PatchSchedule
+}
+
+// plannedGuards returns the guards that the cluster will have.
+func (a *applying) plannedGuards() (g guards, err error) {
+	g.Picture = a.p
+	g.Holds.Blackouts = nil
+	for _, b := range a.after.Blackouts {
+		g.Holds.Blackouts = append(g.Holds.Blackouts, hold.Blackout{Blackout: b})
+	}
+	g.Holds.Sources = nil
+	for _, source := range a.after.Alerts {
+		g.Holds.Sources = append(g.Holds.Sources, hold.Source{AlertSource: source.AlertSource})
+	}
+	entries, err := a.Withheld()
+	if err != nil {
+		return g, err
+	}
+	g.withheld = withheld.Versions(those(entries, func(w model.Withheld) bool { return !w.ByHand() }))
+	for _, q := range a.after.Withheld {
+		g.withheld = append(g.withheld, estatefile.VersionOf(q))
+	}
+	g.schedules, err = resolveSchedules(g.Picture, a.after.Schedules)
+	return g, err
 }
 
 // resolveSchedules returns some schedules with only their windows and hosts.
@@ -69,59 +97,6 @@ func scheduleNamed(all []scheduleFacts, name string) *scheduleFacts {
 		return &all[i]
 	}
 	return nil
-}
-
-// warnOfFreedHosts names the hosts that lose a blackout or a source of alerts, unless another takes its place.
-func (a *applying) warnOfFreedHosts(before ledger.Picture) {
-	warn := func(section, name, on string, held []string) {
-		freed := those(hostsOn(before, on), func(id string) bool { return !slices.Contains(held, id) })
-		if len(freed) > 0 {
-			a.plan.Warn(section, name, "it will no longer hold "+rollout.Names(freed, a.p.Members))
-		}
-	}
-	for _, old := range before.Holds.Blackouts {
-		var held []string
-		from := slices.MaxFunc([]time.Time{a.now, timetext.Stored(old.From)}, time.Time.Compare)
-		for _, b := range a.p.Holds.Blackouts {
-			onlyMoved := b.Name == old.Name && old.State(a.now) == model.BlackoutPlanned
-			if onlyMoved || b.State(from) == model.BlackoutActive {
-				held = append(held, hostsOn(a.p, b.On)...)
-			}
-		}
-		if old.State(a.now) != model.BlackoutEnded {
-			warn(model.SectionBlackouts, old.Name, old.On, held)
-		}
-	}
-	for _, old := range before.Holds.Sources {
-		var held []string
-		for _, source := range a.after.Alerts {
-			if source.Name == old.Name || source.Query == old.Query {
-				held = append(held, hostsOn(a.p, source.On)...)
-			}
-		}
-		warn(model.SectionAlerts, old.Name, old.On, held)
-	}
-}
-
-// warnOfSchedule takes a schedule as planned, and as it is now. old is nil for a new one.
-func (a *applying) warnOfSchedule(s scheduleFacts, old *scheduleFacts) {
-	warn := func(text string) { a.plan.Warn(model.SectionSchedules, s.Name, text) }
-	changes := old == nil || !sameSchedule(old.PatchSchedule, s.PatchSchedule)
-	if changes && !s.nextFree(a.p, a.now).After(a.now) {
-		warn("its window is open, so a patch can start at once")
-	}
-	if old == nil {
-		return
-	}
-	if old.Options.RequireApproval && !s.Options.RequireApproval {
-		warn("an update no longer needs an approval, even in an open run")
-	}
-	if exposed := exposedBy(s, *old); len(exposed) > 0 {
-		warn(rollout.Names(exposed, a.p.Members) + " will get updates that no first host has tried")
-	}
-	if lost := those(slices.Concat(old.first, old.others), func(id string) bool { return !s.selects(id) }); len(lost) > 0 {
-		warn("it will no longer patch " + rollout.Names(lost, a.p.Members))
-	}
 }
 
 // exposedBy returns the hosts that follow first hosts in the schedule other, and that s patches without following any.
@@ -170,7 +145,7 @@ func (a *applying) warnOfRuns(s scheduleFacts, planned *scheduleFacts) error {
 		if err != nil {
 			return err
 		}
-		follows := !sameSchedule(s.PatchSchedule, planned.PatchSchedule) && c.Changes(up)
+		follows := !sameSchedule(s.inUTC(), planned.PatchSchedule) && c.Changes(up)
 		if follows || c.Stop || len(c.Drop) > 0 {
 			warn(lease.Title(up) + " is open: " + c.Note)
 		}

@@ -24,8 +24,8 @@ export function Withhold({ desk, close, name, version }) {
   <//>`;
 }
 
-function allow(desk, { package: name, version }) {
-  return desk.send("DELETE", `${path}?${new URLSearchParams({ package: name, ...(version && { version }) })}`);
+function allow(sender, { package: name, version }) {
+  return sender.send("DELETE", `${path}?${new URLSearchParams({ package: name, ...(version && { version }) })}`);
 }
 
 export function Allow({ desk, close, entry }) {
@@ -45,9 +45,13 @@ export function PartSuspects({ desk, close, run }) {
   const allowOthers = async (form) => {
     const bad = form.getAll("bad");
     if (bad.length === 0) throw new Error("Mark at least one update as bad.");
+    const warnings = []; // shown at the end, since they take the place of this dialog
     for (const entry of suspects.filter((one) => !bad.includes(sourceOf(one)))) {
-      await allow(desk, entry).catch((error) => error.status === 404 || Promise.reject(error)); // it went with another binary
+      const answer = await allow(desk.session.client, entry).finally(desk.changed)
+        .catch((error) => error.status === 404 || Promise.reject(error)); // it went with another binary
+      warnings.push(...(answer?.warnings ?? []));
     }
+    desk.warn(warnings);
   };
   return html`<${Question} title=${title} confirm="Allow the others" danger run=${allowOthers} close=${close}>
     <p>The marked updates stay withheld. If a host did not return from its reboot, mark the kernel and the boot loader.</p>

@@ -188,7 +188,7 @@ may separate its data from the cluster's.`
 				return err
 			}
 		}
-		return a.With(c, func(api *client.Client) error { return restore(a, c, api, args[0]) })
+		return a.WithGuards(c, func(api *client.Client) error { return restore(a, c, api, args[0]) })
 	}
 	return c
 }

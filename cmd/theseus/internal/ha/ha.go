@@ -207,7 +207,7 @@ func showToken(a *cli.App, c *cobra.Command, raw json.RawMessage) error {
 func removeCommand(a *cli.App) *cobra.Command {
 	const short = "Remove a member from the cluster, which ends its maintenance"
 	return cli.Leaf("remove MEMBER", short, 1, 1, func(c *cobra.Command, args []string) error {
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			_, err := api.Write(c.Context(), "DELETE", client.Path("system", "consensus", "node", args[0]), nil, nil)
 			if err := a.Tell(err, "removed %s", args[0]); err != nil {
 				return err

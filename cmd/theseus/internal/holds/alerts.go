@@ -25,7 +25,7 @@ func AlertsCommand(a *cli.App) *cobra.Command {
 		return cli.TooNew(a.Read(c, table.Of(writeSources), "alerts"), alertsFeature)
 	})
 	remove := cli.Leaf("remove NAME", "Remove a source of alerts", 1, 1, func(c *cobra.Command, args []string) error {
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			return a.Tell(cli.TooNew(api.RemoveAlertSource(c.Context(), args[0]), alertsFeature), "removed the alerts %s", args[0])
 		})
 	})
@@ -58,7 +58,7 @@ The URL may have a user and a password, so it is read from a file and never show
 		if q.AlertServer, err = readServer(a, urlFile, caFile); err != nil {
 			return err
 		}
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			s, err := api.SetAlertSource(c.Context(), q)
 			if err != nil {
 				return cli.Misread(c, cli.TooNew(err, alertsFeature))

@@ -26,7 +26,7 @@ func BlackoutCommand(a *cli.App) *cobra.Command {
 		return cli.TooNew(a.Read(c, table.Of(writeBlackouts), "blackouts"), "blackouts")
 	})
 	remove := cli.Leaf("remove NAME", "End a blackout now, or cancel it", 1, 1, func(c *cobra.Command, args []string) error {
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			return a.Tell(cli.TooNew(api.RemoveBlackout(c.Context(), args[0]), "blackouts"), "removed the blackout %s", args[0])
 		})
 	})
@@ -67,7 +67,7 @@ includes that whole day.`
 		if err != nil {
 			return cli.Usage(c, err)
 		}
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			before, err := api.Blackouts(c.Context())
 			if err != nil {
 				return cli.TooNew(err, "blackouts")

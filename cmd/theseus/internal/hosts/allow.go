@@ -27,13 +27,13 @@ A patch that has begun goes on without it, because its first hosts may not have 
 			return cli.Usage(c, errors.New("--except needs --run, and the name of a package"))
 		}
 		if *run != "" {
-			return a.With(c, func(api *client.Client) error { return allowRun(c.Context(), a, api, *run, *except) })
+			return a.WithGuards(c, func(api *client.Client) error { return allowRun(c.Context(), a, api, *run, *except) })
 		}
 		one, err := parsePackageVersion(args[0])
 		if err != nil {
 			return cli.Usage(c, err)
 		}
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			err := api.Allow(c.Context(), one.Package, one.Version)
 			return a.Tell(cli.TooNew(err, withholding), "removed %s from the withheld versions", one)
 		})

@@ -26,7 +26,7 @@ with . _ - or / between them. A run that has started keeps its hosts.`, label.Li
 		if err != nil {
 			return cli.Usage(c, err)
 		}
-		return a.With(c, func(api *client.Client) error {
+		return a.WithGuards(c, func(api *client.Client) error {
 			err := cli.TooNew(api.LabelHosts(c.Context(), change), "labels")
 			return a.Tell(cli.Misread(c, err), "labelled %s", strings.Join(change.Hosts, ", "))
 		})

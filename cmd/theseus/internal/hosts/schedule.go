@@ -63,7 +63,7 @@ schedules need a --name each. Without arguments, the command shows all.`
 		case len(args) == 0:
 			return a.With(c, func(api *client.Client) error { return showSchedules(a, c, api, *name) })
 		case text == "off":
-			return a.With(c, func(api *client.Client) error { return removeSchedule(c.Context(), a, api, *name) })
+			return a.WithGuards(c, func(api *client.Client) error { return removeSchedule(c.Context(), a, api, *name) })
 		}
 		window, err := runs.InZone(text, runs.OwnZone)
 		if err != nil {
@@ -75,7 +75,7 @@ schedules need a --name each. Without arguments, the command shows all.`
 		}
 		schedule := patchSchedule(window, orderOf(nil), o)
 		schedule.Name = *name
-		return a.With(c, func(api *client.Client) error { return setSchedule(a, c, api, schedule) })
+		return a.WithGuards(c, func(api *client.Client) error { return setSchedule(a, c, api, schedule) })
 	}
 	return c
 }

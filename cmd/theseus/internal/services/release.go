@@ -13,13 +13,14 @@ func releaseCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("release NAME", "End the registration or the adoption of a service on this host", 1, 1, func(c *cobra.Command, args []string) error {
 		result := "its paths are plain files of the current version"
 		if records.IsRegistered(root, args[0]) {
-			result = "its manifest is removed, and reboots no longer check it"
+			result = "its manifest is removed"
 		}
 		notes, err := adopt.Release(c.Context(), root, args[0])
 		if err != nil {
 			return err
 		}
 		a.Tell(nil, "released %s: %s; nothing was restarted", args[0], result)
+		a.Tell(nil, "warning: patches, reboots and bakes no longer run its checks on this host, drain it or keep its quorum")
 		a.TellAll(notes)
 		return nil
 	})
