@@ -970,7 +970,7 @@ components:
         source: {type: string}
         version: {type: string}
         packages: {type: array, items: {type: string}, description: its binaries}
-        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, unapproved, ill, no-first, withheld, withdrawn or held"}
+        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, unapproved, ill, no-first, withheld, withdrawn, unavailable or held"}
         why: {type: string}
         security: {type: boolean}
         platform: {type: string}

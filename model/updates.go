@@ -17,6 +17,8 @@ const (
 	UpdateHeld      UpdateState = "held"      // the host's package manager leaves it out; see PackageChange.LeftOut
 
 	UpdateUnapproved UpdateState = "unapproved" // it lacks only a person's approval
+	// UpdateUnavailable is proven, but the host has no download of it, and is offered only a later version that is withheld.
+	UpdateUnavailable UpdateState = "unavailable"
 )
 
 // Admits reports whether a host may install an update in this state.

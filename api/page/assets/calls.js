@@ -83,6 +83,7 @@ const buttons = {
   "unlisted": [hostList],
   "source": [refresh],
   "security": [secure],
+  "security-unavailable": [hostList],
   "security-paused": [resume],
   "security-withheld": [allow],
   "down": [hostList, remove],

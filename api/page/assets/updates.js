@@ -11,6 +11,7 @@ const states = {
   proven: { stage: "spreading", title: "proven" },
   withheld: { stage: "withheld", title: "withheld" },
   withdrawn: { stage: "withheld", title: "withdrawn" },
+  unavailable: { stage: "withheld", title: "replaced by a withheld version", bad: true },
   held: { stage: "withheld", title: "held on the host" },
 };
 

@@ -84,6 +84,9 @@ func (f facts) summary(o model.Patching) string {
 	add("updates wait on", f.hostsThat(func(h coveredHost) bool { return h.Updates > 0 }))
 	add("old code runs on", f.hostsThat(func(h coveredHost) bool { return h.Updates == 0 && h.OldCode }))
 	add("a withheld version is installed on", f.hostsThat(f.hasWithheld))
+	for _, u := range those(f.updates, isUnavailable) {
+		add("the proven "+u.Source+" "+u.Version+" is no longer available to", u.Hosts)
+	}
 	add("unknown (`theseus host list` says why):", o.Unknown)
 	add("not enabled:", o.NotEnabled)
 	add("no first host has the platform", f.untriedPlatforms())

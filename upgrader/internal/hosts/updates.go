@@ -95,11 +95,54 @@ func (l *updateList) addHost(m model.Member) error {
 		planned[up] = proving.Planned(up, m.ID)
 	}
 	for _, o := range h.Offers {
-		if u := l.judge(m.ID, h.Platform, o, planned); !o.Gone || u.State == model.UpdateProven {
+		u := l.judge(m.ID, h.Platform, o, planned)
+		if !o.Gone || u.State == model.UpdateProven {
 			l.add(m.Name, u)
+		}
+		if !o.Gone && u.State == model.UpdateWithheld {
+			if err := l.addUnavailable(m, h, o); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// addUnavailable adds the proven version that a withheld one has replaced before a host could download it. No patch sees that
+// version any more, so nothing else would name it.
+func (l *updateList) addUnavailable(m model.Member, h proof.Host, successor proof.Offer) error {
+	for _, r := range l.routes {
+		if r.run != nil || !slices.Contains(r.schedule.others, m.ID) {
+			continue
+		}
+		u, found := r.rule.ProvenBefore(h, successor)
+		if !found {
+			continue
+		}
+		security, err := l.wasSecurity(u, r.schedule.first)
+		if err != nil {
+			return err
+		}
+		v := proof.Verdict{State: model.UpdateUnavailable,
+			Why: "it is proven, but the withheld " + successor.Version() + " has replaced it: install it by hand, or wait for the next version"}
+		l.add(m.Name, model.PendingUpdate{JudgedUpdate: v.Shown(u), Security: security, Platform: string(h.Platform),
+			Installed: r.rule.Judge(h.Platform, proof.Offer{Update: u}).Installed, FirstSeen: successor.Seen})
+		break
+	}
+	return nil
+}
+
+// wasSecurity reports whether one of some hosts has received an update as a security update.
+func (l *updateList) wasSecurity(u update.Update, ids []string) (bool, error) {
+	hosts, err := l.View.Received(ids...)
+	for _, in := range slices.Concat(slices.Collect(maps.Values(hosts))...) {
+		for _, got := range update.Group(in.Packages, in.Sources) {
+			if (proof.Offer{Update: got}).Is(u) && isSecurity(got) {
+				return true, nil
+			}
+		}
+	}
+	return false, err
 }
 
 // judge returns the state of an update on the first run that has it, or else on the schedule that brings it soonest.

@@ -136,6 +136,30 @@ func unprovenUpdates(f facts) (all []wait) {
 	return all
 }
 
+// unavailableFixes finds the proven security updates that a withheld version has replaced. If that is a security update too,
+// it has a wait of its own.
+func unavailableFixes(f facts) (all []wait) {
+	for _, u := range those(f.updates, isUnavailable) {
+		version := model.PackageVersion{Package: u.Source, Version: u.Version}
+		calls := func(other model.PendingUpdate) bool {
+			return other.Source == u.Source && other.State == model.UpdateWithheld && other.Security
+		}
+		if !u.Security || slices.ContainsFunc(f.updates, calls) || withheld.Check(version) != nil {
+			continue
+		}
+		for _, name := range u.Hosts {
+			m, _ := f.Named(name)
+			w := f.newWait("security-unavailable", "overdue/unavailable/"+u.Source, "", u.FirstSeen, "", m.ID)
+			w.names, w.version = []string{u.Source}, version.String()
+			w.schedules = f.schedulesOf(m.ID)
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+func isUnavailable(u model.PendingUpdate) bool { return u.State == model.UpdateUnavailable }
+
 // unprovenSince counts a hold from the first version that it has kept back. Otherwise a package with frequent releases would never call.
 func (f facts) unprovenSince(first string, u model.PendingUpdate) string {
 	since := u.FirstSeen

@@ -108,6 +108,8 @@ func waitTable() []waitRow {
 			text: "HOSTS has kept the update of NAMES from being proven for a whole cycle (WHY): let it run that version",
 			choices: or("if it differs on purpose", "theseus host schedule SCHEDULE OPTIONS",
 				or("if no host is to get it", "theseus host withhold VERSION --reason unproven")...)},
+		{cause: "security-unavailable", find: unavailableFixes, after: afterCycles(1), command: "theseus host updates NAME",
+			text: "the proven security update VERSION cannot reach HOSTS, because a withheld version has replaced it: install it by hand"},
 		{cause: model.WaitSettings, find: reportedWaits, after: atOnce, command: "sudoedit " + system.ConfigFile, onHost: true,
 			text: "HOSTS cannot be patched until its settings are corrected (HOST: WHY)"},
 		{cause: model.WaitUnlisted, after: afterCycles(1), text: "HOSTS cannot tell which updates it lacks (HOST: WHY)", command: list},

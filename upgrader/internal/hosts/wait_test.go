@@ -174,6 +174,10 @@ var waitCases = map[model.WaitCause]struct {
 
 	"unproven": {"unproven/weekly", `"Sun 02:00-05:00 UTC" --name weekly --bake 72h --first n1 --ignore unproven --restart-others`,
 		func(s *scene) { s.offered("n2", model.UpdateUnproven, "n1") }},
+	"security-unavailable": {"overdue/unavailable/a", "a=2 cannot reach n2", func(s *scene) {
+		s.offered("n2", model.UpdateUnavailable)
+		s.updates[0].Security = true
+	}},
 	"settings": {"settings", "host.yaml", func(s *scene) { s.hosts[0].Wait = &model.PatchWait{Cause: model.WaitSettings} }},
 	"unlisted": {"unlisted", "--on n1", func(s *scene) { s.hosts[0].Wait = &model.PatchWait{Cause: model.WaitUnlisted, Since: s.since} }},
 	"source":   {"source", "--dry-run --no-reboot --on n1`", func(s *scene) { s.hosts[0].SourceError = "EXPKEYSIG" }},

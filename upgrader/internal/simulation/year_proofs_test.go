@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -191,6 +192,30 @@ var proofStories = map[string]yearStory{
 		y.want(y.members, "db=0 libdb=0")
 	}},
 	"superseded": {"", afterEvent("tool3=1", func(y *year) { y.release("tool3", "") })},
+	"withheld successor of a proven version": {"", func(y *year) {
+		late := y.members[4]
+		late.notEnabled = true
+		y.release(securityTool, "")
+		y.quietWeek()
+		y.release(securityTool, failsScript)
+		y.quietWeek()
+		late.notEnabled = false
+		y.quietWeek()
+		var list model.HostUpdates
+		var status model.Patching
+		y.configure("updates", func(p *process) (err error) {
+			if list, err = checkedHosts(p).Updates(securityTool, time.Now()); err == nil {
+				status, err = checkedHosts(p).Patching(time.Now())
+			}
+			return err
+		})
+		named := func(u model.PendingUpdate) bool {
+			return u.State == model.UpdateUnavailable && u.Version == "1" && u.Security && slices.Equal(u.Hosts, []string{late.id})
+		}
+		if !slices.ContainsFunc(list.Updates, named) || !strings.Contains(status.Summary, "tool5 1 is no longer available to n5") {
+			y.fail("the updates are %+v, and the status says: %s", list.Updates, status.Summary)
+		}
+	}},
 	"superseded while a host is off": {"", func(y *year) {
 		y.quietWeek()
 		y.release("tool3", "")
