@@ -1,5 +1,7 @@
 package model
 
+import "strings"
+
 // Need is a yes-or-no answer that may also be unknown.
 type Need string
 
@@ -18,6 +20,21 @@ type Host struct {
 	State       string       `json:",omitempty"` // for display: the host's progress in the current run or maintenance, or else its unhealthy services
 	Offline     bool         `json:",omitempty"` // its member does not answer
 	Labels      Labels       `json:",omitempty"`
+}
+
+// SharedAddress is a floating address that several hosts have at once.
+type SharedAddress struct {
+	Address string   `json:"address"`
+	Hosts   []string `json:"hosts"` // their names
+}
+
+// String describes the fault.
+func (a SharedAddress) String() string {
+	last := len(a.Hosts) - 1
+	if last < 1 {
+		return "the floating address " + a.Address + " is on several hosts at once"
+	}
+	return "the floating address " + a.Address + " is on " + strings.Join(a.Hosts[:last], ", ") + " and " + a.Hosts[last] + " at once"
 }
 
 // HostStatus is the state of a host's operating system.

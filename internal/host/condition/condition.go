@@ -50,6 +50,10 @@ type Condition struct {
 
 	// Enabled names the units that a link enables, and that have a file and no mask. A root helper before release 1.7 omits it.
 	Enabled []string `json:"enabled,omitempty"`
+	// Additional holds the addresses that may float. It is nil if they are unknown, as with a root helper before release 1.7.
+	Additional []DeviceAddress `json:"additional,omitzero"`
+	// Sharing is added by the member to a record that later ones are compared with.
+	Sharing *Sharing `json:"sharing,omitempty"`
 
 	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
 	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml

@@ -82,6 +82,7 @@ func (c *Condition) addRouting(ctx context.Context) {
 		c.Network.addRoutes(routes, usable)
 		c.Network.addAddresses(addresses, usable, c.movesAddresses())
 		c.Network.addRules(rules)
+		c.Additional = additionalAddresses(addresses)
 	}
 	for line := range strings.Lines(addresses) {
 		if f := strings.Fields(line); len(f) > 3 && !fleetingDevice.MatchString(f[1]) && !slices.Contains(f, "dynamic") {
@@ -146,11 +147,4 @@ func (c Condition) holdForDefect(name string, before Condition) Hold {
 var addressMover = lazyregexp.New(`^(keepalived|pacemaker|vip-manager|ctdb|ucarp|kubelet|k3s|rke2)([@-].*)?\.service$`)
 
 // movesAddresses reports whether the host may pass a virtual address to another one.
-func (c Condition) movesAddresses() bool {
-	for name, s := range c.Units {
-		if s.Active && addressMover.MatchString(name) && !strings.Contains(name, "exporter") {
-			return true
-		}
-	}
-	return false
-}
+func (c Condition) movesAddresses() bool { return len(c.Movers()) > 0 }

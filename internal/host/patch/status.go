@@ -53,7 +53,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		s.Unknown = "a member with a service-root does not ask the package manager"
 		return s, nil
 	}
-	if s.FloatingAddresses, err = condition.FloatingAddresses(ctx); err != nil {
+	if s.FloatingAddresses, err = condition.FloatingAddresses(ctx, c.Ignore); err != nil {
 		s.Warnings = append(s.Warnings, "its floating addresses are unknown: "+err.Error())
 	}
 	if err := addUpdates(ctx, &s, c); err != nil {

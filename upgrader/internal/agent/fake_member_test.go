@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -65,6 +66,7 @@ func (m *member) boot() {
 		p.agent.Executor = executor.New(p.agent.Executor.Config, p.agent.Monitor, map[string]executor.Kind{hostrun.Kind.ID: m.kind})
 	}
 	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
+	local.Handle(p, baseline.PathHeldAddresses, p.heldAddresses)
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent.Executor, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 	defer m.lock()()
 	m.current = p

@@ -65,6 +65,10 @@ type operatingSystem struct {
 	statusTakes atomic.Int64
 	held        bool // db cannot start
 
+	holds             func() bool // it has the floating address; nil stands for a root helper that does not record that
+	ignore            []string
+	askedForAddresses int
+
 	found             []model.Finding
 	atBoot            []model.Finding // found only for a reboot
 	locked, inhibited string
@@ -143,6 +147,7 @@ func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.lock()()
 	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot),
 		Network: condition.Network{Parts: maps.Clone(s.system.network)}, Stops: maps.Clone(s.system.stops),
+		Additional: s.system.additional(), Ignore: s.system.ignore,
 		Managed: []string{s.system.dbUnit}, BadFstab: s.system.badFstab, Unhealthy: s.system.loader.harm()}, nil
 }
 

@@ -47,6 +47,7 @@ func New(c *local.Config) *Keeper {
 	local.Handle(c.Cluster, pathHostHeld, k.unacceptedLosses)
 	local.Handle(c.Cluster, pathHostLosses, k.unacceptedOfNetwork)
 	local.Handle(c.Cluster, pathHostAddresses, ownAddresses)
+	local.Handle(c.Cluster, PathHeldAddresses, answerHeldAddresses)
 	return k
 }
 
@@ -81,7 +82,7 @@ type Baseline struct {
 }
 
 // LossRemedy is the advice for a host that is worse off.
-const LossRemedy = "repair that, or list the unit or mount under \"ignore\" in " + system.ConfigFile
+const LossRemedy = "repair that, or list the unit, mount or address under \"ignore\" in " + system.ConfigFile
 
 func (k *Keeper) path() string { return filepath.Join(k.DataDir, "host-baseline.json") }
 
@@ -115,6 +116,7 @@ type Comparison struct {
 	ByRequest        int      // the number of those units that systemd was told to stop
 	Final            bool     // waiting will not repair every fault
 	Settling         int      // the number of faults that are of this kind
+	Shared           bool     // one fault is an address on several hosts, which a takeover causes for a moment
 }
 
 // Compare compares the host as it is now with b.
@@ -151,6 +153,7 @@ func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err err
 		}
 	}
 	v.addNetwork(networkLosses(ctx, now, b.Before), b, now.Booting)
+	v.addShared(k.newlyShared(ctx, now, b.Before))
 	for _, loss := range now.Losses(b.Earlier) {
 		if loss.Kind != condition.Warning {
 			v.Warnings = append(v.Warnings, loss.Text)

@@ -56,6 +56,9 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	if now, err = k.forWatches(ctx, now); err != nil {
 		return Health{}, err
 	}
+	if now, err = k.forNewWatch(ctx, up, now); err != nil {
+		return Health{}, err
+	}
 	young := time.Since(k.started) < bootPolls*k.Poll
 	w, err := k.changeWatches(now.BootID, func(w *watches) {
 		switch one := w.Runs[run]; {
@@ -80,6 +83,7 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	e.addDown(earlier)
 	e.addDeaths(one.Tally.Deaths, services)
 	e.addDamage(networkLosses(ctx, now, one.Before).Where(essential))
+	e.addShared(k.newlyShared(ctx, now, one.Before), p)
 	lost := w.losses(now)
 	if !k.lasting(lost.all()) || now.Booting && young || e.anyStopped() {
 		e.unsure = append(e.unsure, lost.all()...)

@@ -43,6 +43,7 @@ func (t *turn) recordBaseline(ctx context.Context) error {
 	if err := t.recordVersions(ctx, now); err != nil {
 		return err
 	}
+	now = t.agent.baselines.WithSharing(ctx, now)
 	b := baseline.Baseline{Turn: t.Journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo, First: t.goesFirst()}
 	if b.First {
 		failures, err := t.failedChecks(ctx)
@@ -154,12 +155,23 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 			return nil, err
 		}
 	}
+	if undrained {
+		if err := t.awaitMover(ctx, b); err != nil {
+			return nil, err
+		}
+	}
 	var v baseline.Comparison
 	began := time.Now()
+	unshared := began // when the host last had no address of another
 	limit := cmp.Or(executor.HealthWaitOf(t.Options), unitWait)
 	err = t.Await(ctx, max(limit, 2*unit.SettleTime), "the rest of the host", func() (final bool, err error) {
 		if v, err = t.agent.baselines.Compare(ctx, b); err != nil {
 			return true, step.FinalIfRefused(err)
+		}
+		if !v.Shared {
+			unshared = time.Now()
+		} else if time.Since(unshared) >= baseline.GracePolls*t.Poll {
+			return true, step.FailureOf(natural.List(v.Faults, 10))
 		}
 		late := time.Since(began) >= baseline.GracePolls*t.Poll
 		if len(v.Faults) == 0 && undrained && b.Before.Unknown == "" {
