@@ -869,6 +869,14 @@ components:
         State: {type: string, description: "its part in the current run or maintenance, for display"}
         Offline: {type: boolean, description: its member does not answer}
         Labels: {$ref: "#/components/schemas/Labels"}
+        SharedAddresses:
+          type: array
+          description: those of its floating addresses that other hosts have too, which is a fault
+          items:
+            type: object
+            properties:
+              address: {type: string}
+              hosts: {type: array, items: {type: string}, description: the names of all its holders}
     PackageChange:
       type: object
       description: An update of one of the distribution's packages.

@@ -20,6 +20,8 @@ type Host struct {
 	State       string       `json:",omitempty"` // for display: the host's progress in the current run or maintenance, or else its unhealthy services
 	Offline     bool         `json:",omitempty"` // its member does not answer
 	Labels      Labels       `json:",omitempty"`
+	// SharedAddresses holds those of its floating addresses that other hosts have too, which is a fault.
+	SharedAddresses []SharedAddress `json:",omitempty"`
 }
 
 // SharedAddress is a floating address that several hosts have at once.
@@ -76,6 +78,7 @@ type HostStatus struct {
 	// HostBound names those of Unprotected that need no protection, because they serve only their own host, as sshd does.
 	HostBound []string `json:",omitempty"`
 	// FloatingAddresses holds the host's additional addresses, if it runs a program that moves addresses, such as keepalived.
+	// It leaves out those on the ignore list of host.yaml.
 	FloatingAddresses []string `json:",omitempty"`
 
 	// Distribution and Installed are for choosing the debs of an offline patch. Installed maps name:architecture to the version.

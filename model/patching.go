@@ -39,6 +39,9 @@ type PatchState struct {
 	Security    []WaitingUpdate `json:"security,omitempty"`        // the oldest ones, oldest first
 	Restart     *ForeignRestart `json:"restart,omitempty"`         // the last one since the take-over
 	Wait        *PatchWait      `json:"wait,omitempty" level:"11"` // why it cannot be patched
+
+	// Shared holds the floating addresses that it has had together with other hosts for some seconds.
+	Shared []SharedAddress `json:"shared,omitempty" level:"12"`
 }
 
 // WaitingUpdate is a pending security update.

@@ -154,3 +154,38 @@ func TestEstate_100Hosts(t *testing.T) {
 		p.Close()
 	}
 }
+
+func TestEstate_SharedAddress(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	answers := answersOf(mockEstate())
+	hosts := answers["hosts"].([]model.Host)[6:9]
+	for i := range hosts[:2] {
+		hosts[i].FloatingAddresses = []string{"192.0.2.100"}
+		hosts[i].SharedAddresses = []model.SharedAddress{{Address: "192.0.2.100", Hosts: []string{"host6", "host7"}}}
+	}
+	answers["hosts"] = hosts
+	b, err := Start(t.Context())
+	check(err)
+	defer b.Close()
+	p, err := b.Open(serve(t, answers, nil)+"/", Desk)
+	check(err)
+	defer p.Close()
+	check(p.Type("user", "ann"))
+	check(p.Type("password", "secret"))
+	check(p.Click("Log in"))
+	for view, text := range map[string]string{"Estate": "192.0.2.100 is on host6, host7 at once", "Hosts": "192.0.2.100 is on 2 hosts"} {
+		check(p.Visit(view))
+		check(p.Await(text))
+		check(p.Picture(t.ArtifactDir() + "/" + view + ".png"))
+		got, err := p.Value(`[...document.querySelectorAll("li.ill")].filter((li) => li.innerText.includes("192.0.2.100")).length`)
+		check(err)
+		if got != "2" {
+			t.Errorf("%s marks %s holders as ill, want 2", view, got)
+		}
+	}
+}

@@ -72,6 +72,7 @@ const buttons = {
   "alert-repeated": [undo, acceptAlerts],
   "alerts-unknown": [testAlerts, acceptSilence],
   "alerts-silent": [testAlerts],
+  "shared-address": [hostList],
   "relapsed": [undo, cure],
   "unhealthy": [services, cure],
   "ill-first": [undo],

@@ -126,6 +126,7 @@ func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 	if !s.system.installed {
 		status.Updates, status.SecurityUpdates = 1, 1
 	}
+	status.FloatingAddresses = condition.Condition{Additional: s.system.additional(), Ignore: s.system.ignore}.MovableAddresses()
 	return status, s.errs["Status"]
 }
 

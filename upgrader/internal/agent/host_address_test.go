@@ -223,3 +223,36 @@ func TestSharedAddress_InBake(t *testing.T) {
 		})
 	}
 }
+
+func TestSharedAddress_BetweenRuns(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n2 := addressWorld(w)
+		n1 := w.host("n1")
+		n1.watchesHost = true
+		n1.crash(0)
+		everRecorded := false
+		recordedAfter := func(d time.Duration) (shared string) {
+			for range d / time.Second {
+				w.wait(time.Second)
+				state, err := fsm.Find(w, (*fsm.View).PatchState, "n1")
+				expect(w, "error", err, nil)
+				if state != nil {
+					shared = fmt.Sprint(state.Shared)
+					everRecorded = everRecorded || len(state.Shared) > 0
+				}
+			}
+			return shared
+		}
+		n2.holds = func() bool { return n2.askedForAddresses == 1 }
+		recordedAfter(time.Minute)
+		expect(w, "a takeover was recorded", everRecorded, false)
+
+		n2.holds = yes
+		expect(w, "two holders", recordedAfter(time.Minute), "["+onTwoHosts+"]")
+		expect(w, "the host's answer", len(w.statuses()["n1"].Shared), 1)
+		n1.crash(0)
+		expect(w, "after a restart", recordedAfter(8*time.Second), "["+onTwoHosts+"]")
+		n2.holds = no
+		expect(w, "after the repair", recordedAfter(20*time.Second), "[]")
+	})
+}

@@ -78,6 +78,7 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 		}
 		h.NeedsRestart = append([]string{}, h.NeedsRestart...)
 		h.Labels = p.Labels[id]
+		h.SharedAddresses = status.Shared
 		if m.RootNote != "" {
 			h.Warnings = append(slices.Clone(h.Warnings), m.RootNote)
 		}
@@ -87,6 +88,7 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 		all = append(all, h)
 	}
 	slices.SortFunc(all, func(a, b model.Host) int { return natural.Compare(a.Name, b.Name) })
+	markShared(all)
 	return all, ctx.Err()
 }
 

@@ -89,6 +89,8 @@ func waitTable() []waitRow {
 		{cause: "alerts-silent", after: after(rollout.DefaultDeadline), text: "no turn can begin on HOSTS without WHY",
 			command: "theseus alerts test NAME"},
 
+		{cause: "shared-address", find: sharedAddresses, after: atOnce, command: list,
+			text: "the floating address NAME is on HOSTS at once: " + sharedRepair + "; if that is intended, " + sharedIntent},
 		{cause: "relapsed", find: illServices, after: atOnce, command: undo, choices: cure,
 			text: "NAMES is not healthy on HOSTS after RUN: repair it, or take the patch back"},
 		{cause: "unhealthy", after: atOnce, command: "theseus service show NAME", choices: cure,

@@ -209,6 +209,11 @@ var waitCases = map[model.WaitCause]struct {
 		s.hosts[1].TakenOver = true
 		s.hosts[1].schedules = nil
 	}},
+	"shared-address": {"shared-address/192.0.2.100", "192.0.2.100 is on n1, n2 at once", func(s *scene) {
+		for i := range s.hosts {
+			s.hosts[i].Shared = []model.SharedAddress{{Address: "192.0.2.100", Hosts: []string{"n1", "n2"}}}
+		}
+	}},
 	"foreign-restart": {"foreign-restart", "--take-over", func(s *scene) { s.hosts[0].Restart = &model.ForeignRestart{At: stamp(s.now)} }},
 
 	"approval":      {"approval/r", "run approve r --dry-run", func(s *scene) { s.stands(model.BakeApproval, "") }},

@@ -38,9 +38,12 @@ export function Estate({ seen, session }) {
 
 function Addresses({ hosts }) {
   const holders = hosts.filter((host) => host.FloatingAddresses);
-  return holders.length > 0 && html`<${Panel} title="Floating addresses"><ul class="chips">
-    ${holders.map((host) => html`<li key=${host.Name}><b>${host.Name}</b> has ${host.FloatingAddresses.join(", ")}</li>`)}
-  </ul><//>`;
+  const shared = new Map(hosts.flatMap((host) => host.SharedAddresses ?? []).map((one) => [one.address, one.hosts]));
+  return holders.length + shared.size > 0 && html`<${Panel} title="Floating addresses"><ul class="chips">
+    ${holders.map((host) => html`<li key=${host.Name} class=${host.SharedAddresses ? "ill" : ""}>
+      ${host.SharedAddresses && html`<${Icon} name="cross" />`}<b>${host.Name}</b> has ${host.FloatingAddresses.join(", ")}</li>`)}
+  </ul>${[...shared].map(([address, names]) => html`<div key=${address} class="problems" role="alert">
+    <p>${address} is on ${names.join(", ")} at once, so its clients may reach any of them. <a href="#/hosts">See the remedy</a></p></div>`)}<//>`;
 }
 
 const legend = {
@@ -65,7 +68,7 @@ function looksOf(hosts, groups) {
 function lookOf(host, out) {
   if (out) return ["has a turn", "is in maintenance"].includes(out) ? "out" : "ill";
   if (!host) return "unknown";
-  if (host.Offline) return "ill";
+  if (host.Offline || host.SharedAddresses) return "ill";
   if (host.Packages || host.NeedsReboot === "yes" || host.NeedsRestart.length > 0 || host.Stale) return "due";
   return host.Unknown || host.NeedsReboot !== "no" ? "unknown" : "current";
 }

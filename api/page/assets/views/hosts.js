@@ -63,7 +63,11 @@ export function Hosts({ seen, session }) {
   </div>`;
 }
 
-function describeLeads({ Leads, FloatingAddresses }) {
+function describeLeads({ Leads, FloatingAddresses, SharedAddresses }) {
+  if (SharedAddresses) {
+    return html`${Leads.join(", ")}<ul class="chips">${SharedAddresses.map(({ address, hosts }) => html`
+      <li key=${address} class="ill"><${Icon} name="cross" />floating address ${address} is on ${counted(hosts.length, "host")}</li>`)}</ul>`;
+  }
   if (!FloatingAddresses) return Leads.join(", ") || "-";
   return html`${Leads.join(", ")}<p class="work">floating address ${FloatingAddresses.join(", ")}</p>`;
 }

@@ -34,10 +34,11 @@ type Watcher struct {
 	sharing   chan struct{} // holds a value while the host's list of withheld versions must not change
 	reporting chan struct{} // holds a value during withReporter
 
-	mu        sync.Mutex        // guards the fields below, and the file of securitySince
-	status    *model.HostStatus // the host's last known status
-	statusAt  string            // when its refresh began
-	collected string            // the changeKey of the last answerReport
+	mu        sync.Mutex            // guards the fields below, and the file of securitySince
+	status    *model.HostStatus     // the host's last known status
+	statusAt  string                // when its refresh began
+	collected string                // the changeKey of the last answerReport
+	shared    []model.SharedAddress // see watchAddresses
 }
 
 // New returns a Watcher that answers other members. Call WatchStatus and KeepFresh too.
@@ -61,8 +62,9 @@ const statusLimit = 20 * time.Second
 // Status is a member's answer about its host.
 type Status struct {
 	model.HostStatus
-	Leads     []string // the services that this host led at the last probe; see model.Host
-	Unhealthy []string // the services that failed the last probe
+	Leads     []string              // the services that this host led at the last probe; see model.Host
+	Unhealthy []string              // the services that failed the last probe
+	Shared    []model.SharedAddress `json:",omitempty"` // see model.PatchState
 }
 
 func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (any, error) {
@@ -77,7 +79,7 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 	case q.Quick:
 		ask = w.quickStatus
 	}
-	s := Status{HostStatus: ask(ctx)}
+	s := Status{HostStatus: ask(ctx), Shared: w.sharedAddresses()}
 	if q.Quick {
 		s.Installed, s.Fixes, s.Builds = nil, nil, nil
 	}

@@ -21,9 +21,11 @@ const StatusPolls = 60
 // WatchStatus refreshes and records the host's state at intervals, and soon after its packages or their lists have changed.
 func (w *Watcher) WatchStatus(ctx context.Context) error {
 	var pace pace
+	var addresses addressWatch
 	var logged string
 	for sleep.For(ctx, monitor.RestPolls*w.Poll) {
 		w.observeIfDue(ctx, &pace)
+		w.watchAddresses(ctx, &addresses)
 		err := w.withReporter(ctx, func() error {
 			watchErr := w.watchForeign(ctx)
 			return errors.Join(watchErr, w.reportState(ctx))

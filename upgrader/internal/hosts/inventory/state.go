@@ -26,6 +26,7 @@ const listLimit = 64
 type reporter struct {
 	reported *model.HostStatus     // the status behind the record
 	restart  *model.ForeignRestart // one that is not on record yet
+	shared   []model.SharedAddress // those behind the record
 }
 
 // unusable stands for the status of a host that has a host.yaml, and cannot use it.
@@ -37,7 +38,9 @@ func (w *Watcher) reportState(ctx context.Context) error {
 	if s == nil && w.System.Enabled() {
 		s = unusable
 	}
-	if s != nil && s != unusable && s == w.reporter.reported && w.reporter.restart == nil {
+	shared := w.sharedAddresses()
+	unchanged := s == w.reporter.reported && w.reporter.restart == nil && reflect.DeepEqual(shared, w.reporter.shared)
+	if s != nil && s != unusable && unchanged {
 		return nil
 	}
 	old, err := fsm.Find(w.Records, (*fsm.View).PatchState, w.Self.ID)
@@ -57,12 +60,15 @@ func (w *Watcher) reportState(ctx context.Context) error {
 	if state != nil && cluster.Level >= fsm.ServingLevel {
 		state.Wait = w.ownWait(state.Wait)
 	}
+	if state != nil && cluster.Level >= fsm.DataLevel {
+		state.Shared = shared
+	}
 	if !reflect.DeepEqual(state, old) {
 		if err := w.Ledger().Propose(ctx, fsm.OpHostState, fsm.HostState{Member: w.Self.ID, State: state}); err != nil {
 			return err
 		}
 	}
-	w.reporter = reporter{reported: s}
+	w.reporter = reporter{reported: s, shared: shared}
 	return nil
 }
 
