@@ -117,6 +117,7 @@ type Comparison struct {
 	Final            bool     // waiting will not repair every fault
 	Settling         int      // the number of faults that are of this kind
 	Shared           bool     // one fault is an address on several hosts, which a takeover causes for a moment
+	RestartedMovers  []string // the units that move addresses, and were started since the baseline
 }
 
 // Compare compares the host as it is now with b.
@@ -154,6 +155,7 @@ func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err err
 	}
 	v.addNetwork(networkLosses(ctx, now, b.Before), b, now.Booting)
 	v.addShared(k.newlyShared(ctx, now, b.Before))
+	v.RestartedMovers = now.RestartedMovers(b.Before)
 	for _, loss := range now.Losses(b.Earlier) {
 		if loss.Kind != condition.Warning {
 			v.Warnings = append(v.Warnings, loss.Text)

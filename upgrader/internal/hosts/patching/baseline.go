@@ -155,23 +155,19 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 			return nil, err
 		}
 	}
-	if undrained {
-		if err := t.awaitMover(ctx, b); err != nil {
-			return nil, err
-		}
-	}
 	var v baseline.Comparison
 	began := time.Now()
-	unshared := began // when the host last had no address of another
+	addresses := t.newAddressWatch(b, undrained)
 	limit := cmp.Or(executor.HealthWaitOf(t.Options), unitWait)
 	err = t.Await(ctx, max(limit, 2*unit.SettleTime), "the rest of the host", func() (final bool, err error) {
 		if v, err = t.agent.baselines.Compare(ctx, b); err != nil {
 			return true, step.FinalIfRefused(err)
 		}
-		if !v.Shared {
-			unshared = time.Now()
-		} else if time.Since(unshared) >= baseline.GracePolls*t.Poll {
+		if addresses.lasting(v) {
 			return true, step.FailureOf(natural.List(v.Faults, 10))
+		}
+		if err := addresses.awaitMover(ctx, v); err != nil {
+			return false, err
 		}
 		late := time.Since(began) >= baseline.GracePolls*t.Poll
 		if len(v.Faults) == 0 && undrained && b.Before.Unknown == "" {
