@@ -497,6 +497,8 @@ components:
               url: {type: string}
               ca: {type: string}
               has-ca: {type: boolean, description: an export sets it in place of ca; without either the stored CA is dropped}
+              header: {type: string}
+              has-header: {type: boolean, description: likewise for header}
     SetupChange:
       type: object
       required: [action, section, name]
@@ -1024,6 +1026,8 @@ components:
         by: {type: string}
         place: {type: string, description: "the URL's scheme and host; empty after a restore"}
         has-ca: {type: boolean}
+        has-header: {type: boolean}
+        warning: {type: string, description: "why the query may be unable to match an alert; only in the answer to a PUT"}
         hosts: {type: array, items: {type: string}, description: those that it matches now}
         firing: {type: array, items: {$ref: "#/components/schemas/Alert"}, description: of the last answer}
         error: {type: string, description: "why the alerts are unknown, which holds the hosts too"}
@@ -1034,6 +1038,7 @@ components:
         member: {type: string}
         firing: {type: array, items: {$ref: "#/components/schemas/Alert"}}
         error: {type: string}
+        warning: {type: string, description: "why the query may be unable to match an alert; it holds no host"}
     LostGuards:
       type: array
       items: {type: string}
@@ -3165,6 +3170,7 @@ paths:
                 "on": {type: string, example: env=production}
                 url: {type: string, description: "of Prometheus, with any user and password; by default the present one"}
                 ca: {type: string, description: "certificates in PEM, in place of the system's"}
+                header: {type: string, description: "lines such as X-Scope-OrgID: shop; never returned. Needs protocol level 12"}
       responses:
         "200":
           description: The source with its first answer.

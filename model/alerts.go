@@ -15,6 +15,8 @@ type AlertSource struct {
 type AlertServer struct {
 	URL string `json:"url,omitempty"` // may have a user and a password
 	CA  string `json:"ca,omitempty"`  // certificates in PEM, in place of the system's
+	// Header has lines such as "X-Scope-OrgID: shop", which each request carries.
+	Header string `json:"header,omitempty" level:"12"`
 }
 
 // AlertSourceRequest sets a source of alerts. Without a URL the source keeps its server.
@@ -32,6 +34,10 @@ type AlertSourceStatus struct {
 	Hosts  []string `json:"hosts"` // the names of those that On matches now
 	Firing []Alert  `json:"firing"`
 	Error  string   `json:"error,omitempty"` // why the alerts are unknown, which holds the hosts too
+
+	HasHeader bool `json:"has-header,omitempty"`
+	// Warning says why the query may be unable to match an alert. Only the answer to a request that sets the source has it.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Alert is a series that a query returns.
@@ -45,4 +51,6 @@ type AlertTest struct {
 	Member string  `json:"member"`
 	Firing []Alert `json:"firing"`
 	Error  string  `json:"error,omitempty"`
+	// Warning says why the query may be unable to match an alert. Unlike Error, it holds no host.
+	Warning string `json:"warning,omitempty"`
 }

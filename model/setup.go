@@ -32,10 +32,11 @@ type SetupReceiver struct {
 	Signed bool     `json:"signed,omitempty"` // an export sets it in place of Secret
 }
 
-// SetupAlerts is a source of alerts in a Setup. An export has neither URL nor CA, and a request without them keeps the stored ones.
+// SetupAlerts is a source of alerts in a Setup. An export has no URL, CA or Header, and a request without them keeps the stored ones.
 type SetupAlerts struct {
 	AlertSourceRequest
-	HasCA bool `json:"has-ca,omitempty"` // an export sets it in place of CA
+	HasCA     bool `json:"has-ca,omitempty"`     // an export sets it in place of CA
+	HasHeader bool `json:"has-header,omitempty"` // likewise for Header
 }
 
 // SetupResult is the difference between a Setup and the cluster.

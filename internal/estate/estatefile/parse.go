@@ -236,7 +236,8 @@ func (f *File) readSecret(k key, value field) error {
 	if err != nil {
 		return err
 	}
-	if strings.Contains(name, "://") || strings.HasPrefix(name, "whsec_") || strings.Contains(name, "\n") {
+	isHeader := k.name == "header-file" && strings.Contains(name, ":")
+	if isHeader || strings.Contains(name, "://") || strings.HasPrefix(name, "whsec_") || strings.Contains(name, "\n") {
 		return value.errorf("this looks like the secret itself: put it into a file, and name that file")
 	}
 	if k.secret.has != nil {

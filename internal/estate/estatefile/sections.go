@@ -148,6 +148,7 @@ func alertKeys(a *model.SetupAlerts) []key {
 		{name: "name", text: &a.Name, required: true},
 		{name: "url-file", text: &a.URL, secret: &secret{exported: file + ".url"}},
 		{name: "ca-file", text: &a.CA, secret: &secret{exported: file + ".pem", has: &a.HasCA, whole: true}},
+		{name: "header-file", text: &a.Header, secret: &secret{exported: file + ".header", has: &a.HasHeader, whole: true}},
 		{name: "query", text: &a.Query, required: true},
 		{name: "on", text: &a.On, check: label.CheckSelector},
 	}

@@ -30,7 +30,7 @@ func (c *Collector) scrubber() *scrub.Scrubber {
 	})
 	servers, _ := fsm.Read(c.Records, (*fsm.View).AlertServers) // likewise
 	for _, s := range servers {
-		known = append(known, scrub.OfURL(s.URL)...)
+		known = slices.Concat(known, scrub.OfURL(s.URL), scrub.OfHeader(s.Header))
 	}
 	return scrub.New(known)
 }

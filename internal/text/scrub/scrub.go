@@ -56,6 +56,17 @@ func encodings(secret string) []string {
 	return slices.DeleteFunc(all, func(s string) bool { return len(s) < minSecretLen })
 }
 
+// OfHeader returns the values in lines of HTTP headers, also without a scheme such as Bearer.
+func OfHeader(text string) (secrets []string) {
+	for line := range strings.Lines(text) {
+		_, value, _ := strings.Cut(line, ":")
+		if words := strings.Fields(value); len(words) > 0 {
+			secrets = append(secrets, strings.TrimSpace(value), words[len(words)-1])
+		}
+	}
+	return secrets
+}
+
 // OfURL returns the parts of a URL that may be secret: the login, and long path segments and query
 // values.
 func OfURL(text string) (secrets []string) {

@@ -37,7 +37,7 @@ func (s *Service) alertServer(name string) (model.AlertServer, error) {
 
 func sourceStatus(p ledger.Picture, s hold.Source, server model.AlertServer) model.AlertSourceStatus {
 	return model.AlertSourceStatus{AlertSource: s.AlertSource, By: s.By, Place: promquery.Place(server), HasCA: server.CA != "",
-		Hosts: namesOn(p, s.On), Firing: s.Seen.Firing(), Error: s.Seen.Error}
+		HasHeader: server.Header != "", Hosts: namesOn(p, s.On), Firing: s.Seen.Firing(), Error: s.Seen.Error}
 }
 
 // SetAlertSource sets or replaces the source with that name. An unchanged one is not written.
@@ -51,7 +51,12 @@ func (s *Service) SetAlertSource(ctx context.Context, q model.AlertSourceRequest
 		c.Source.By = by
 		err = s.ledger().Propose(ctx, fsm.OpAlertsPut, c)
 	}
-	return sourceStatus(p, c.Source, c.Server), err
+	if err != nil {
+		return none, err
+	}
+	status := sourceStatus(p, c.Source, c.Server)
+	status.Warning = s.queryWarning(ctx, c.Server, c.Source.Query, c.Source.Seen)
+	return status, nil
 }
 
 // planAlertSource returns the command for a request, and reports whether it changes anything. If so, it has asked Prometheus.
@@ -63,8 +68,9 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 		return c, false, err
 	}
 	c = fsm.AlertsPut{Source: hold.Source{AlertSource: q.AlertSource, SetAt: ledger.Stamp()}, Server: q.AlertServer}
+	c.Server.Header = cmp.Or(strings.TrimSpace(q.Header), q.Header) // a blank one is refused below
 	if q.URL == "" {
-		c.Server = model.AlertServer{URL: kept.URL, CA: cmp.Or(q.CA, kept.CA)}
+		c.Server = model.AlertServer{URL: kept.URL, CA: cmp.Or(q.CA, kept.CA), Header: cmp.Or(c.Server.Header, kept.Header)}
 	}
 	switch {
 	case c.Server.URL == "":
@@ -74,6 +80,9 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 		return c, false, nil
 	case q.Query == "" || len(q.Query) > queryLimit:
 		return c, false, model.Problemf(model.Malformed, "query: give 1 to %d bytes of PromQL, such as ALERTS{alertstate=\"firing\"}", queryLimit)
+	case c.Server.Header != "" && p.Cluster.Level < fsm.DataLevel:
+		return c, false, model.Problemf(model.Refused, "header: it needs protocol level %d, and the cluster is at level %d: "+
+			"complete an upgrade of every member to this release", fsm.DataLevel, p.Cluster.Level)
 	case old == nil && len(p.Holds.Sources) >= hold.SourceLimit:
 		return c, false, model.Problemf(model.Refused, "there are %d sources of alerts, which is the limit: "+
 			"remove one with `theseus alerts remove NAME`", hold.SourceLimit)
@@ -87,6 +96,9 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 	series, err := s.Prometheus(ctx, c.Server, q.Query)
 	if errors.Is(err, promquery.ErrQuery) || errors.Is(err, promquery.ErrAddress) {
 		return c, false, model.Problemf(model.Malformed, "%v", err)
+	}
+	if err == nil {
+		err = s.doubtQuiet(ctx, c.Server, q.Query, series, 0)
 	}
 	if old != nil && old.Query == q.Query {
 		c.Source.Seen = old.Seen
@@ -120,7 +132,7 @@ func (s *Service) TestAlertSource(ctx context.Context, name string) ([]model.Ale
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*promquery.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, 3*promquery.Timeout)
 	defer cancel()
 	voters := those(byName(p.Members), func(m model.Member) bool { return !m.Observer })
 	all := make([]model.AlertTest, len(voters))
@@ -143,6 +155,11 @@ func (s *Service) AnswerAlertTest(ctx context.Context, name string) (model.Alert
 	if err != nil {
 		return model.AlertTest{}, err
 	}
-	seen := hold.Seen{}.After(s.askSource(ctx, p, *p.Holds.Source(name)))
-	return model.AlertTest{Firing: seen.Firing(), Error: seen.Error}, nil
+	server, err := s.alertServer(name)
+	if err != nil {
+		return model.AlertTest{}, err
+	}
+	source := *p.Holds.Source(name)
+	seen := hold.Seen{}.After(s.askSource(ctx, p, source, 0))
+	return model.AlertTest{Firing: seen.Firing(), Error: seen.Error, Warning: s.queryWarning(ctx, server, source.Query, seen)}, nil
 }

@@ -47,7 +47,7 @@ func (s *Service) recordAlerts(ctx context.Context, p ledger.Picture, boot strin
 	var g errgroup.Group
 	for _, source := range p.Holds.Sources {
 		g.Go(func() error {
-			c := fsm.AlertsSeen{Name: source.Name, SetAt: source.SetAt, Seen: source.Seen.After(s.askSource(ctx, p, source))}
+			c := fsm.AlertsSeen{Name: source.Name, SetAt: source.SetAt, Seen: source.Seen.After(s.askSource(ctx, p, source, reachPause))}
 			c.Seen.Boot = boot
 			if reflect.DeepEqual(c.Seen, source.Seen) {
 				return nil
@@ -58,7 +58,8 @@ func (s *Service) recordAlerts(ctx context.Context, p ledger.Picture, boot strin
 	return g.Wait()
 }
 
-func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.Source) hold.Answer {
+// askSource returns a source's answer. A look at its rules that is younger than maxAge is not repeated.
+func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.Source, maxAge time.Duration) hold.Answer {
 	server, err := s.alertServer(source.Name)
 	if err == nil && server.URL == "" {
 		err = errors.New("its URL is missing since a restore: an admin must set it again")
@@ -71,6 +72,9 @@ func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.S
 		s.silences.note(source.Name)
 	} else {
 		err = s.doubtEnd(ctx, server, source, series)
+	}
+	if err == nil {
+		err = s.doubtQuiet(ctx, server, source.Query, series, maxAge)
 	}
 	return answerOf(p, source, series, err)
 }

@@ -199,10 +199,10 @@ func TestAlerts_RestartEndsNoSeries(t *testing.T) {
 			source.Seen = source.Seen.After(hold.Answer{Series: []string{"ShopDown"}, At: stamp(time.Now().Add(-one.firedFor))})
 			if one.silent {
 				failure = errors.New("connection refused")
-				source.Seen = source.Seen.After(c.askSource(t.Context(), c.picture(), source))
+				source.Seen = source.Seen.After(c.askSource(t.Context(), c.picture(), source, reachPause))
 				failure = nil
 			}
-			seen := source.Seen.After(c.askSource(t.Context(), c.picture(), source))
+			seen := source.Seen.After(c.askSource(t.Context(), c.picture(), source, reachPause))
 			if holds := len(seen.Firing()) > 0; holds != one.holds {
 				t.Errorf("%s: got %+v", name, seen)
 			}

@@ -29,6 +29,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
 	"github.com/theseusd/theseus/upgrader/internal/newrun"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -65,11 +66,14 @@ type Service struct {
 	Prometheus func(ctx context.Context, s model.AlertServer, query string) ([]string, error)
 	// PrometheusUptime is promquery.Uptime.
 	PrometheusUptime func(context.Context, model.AlertServer) (_ time.Duration, known bool)
-	Peers            peer.Caller
-	Log              *slog.Logger
+	// PrometheusReach is promquery.Examine.
+	PrometheusReach func(ctx context.Context, s model.AlertServer, query string) promquery.Reach
+	Peers           peer.Caller
+	Log             *slog.Logger
 
 	proofs   proofCache
 	silences silences
+	reaches  reaches
 }
 
 func (s *Service) ledger() ledger.Ledger {

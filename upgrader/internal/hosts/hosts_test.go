@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/start"
@@ -31,6 +32,7 @@ func inCluster(t *testing.T, level int, test func(*cluster)) {
 	rig.Rehearse(t, func(records *fsm.Rehearsal) {
 		c := &cluster{t: t, records: records}
 		c.Service = &Service{Records: c, Cluster: c, Checker: c, Agents: c, Restarting: func() ([]model.Finding, error) { return c.restarting, nil }}
+		c.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.Reach) { return none }
 		c.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
 		for _, id := range []string{"1", "2", "3"} {
 			c.must(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}})

@@ -23,7 +23,7 @@ func (s *Service) exportHolds(p ledger.Picture, out *model.Setup) error {
 	sources, err := s.AlertSources()
 	out.Alerts = []model.SetupAlerts{}
 	for _, source := range sources {
-		one := model.SetupAlerts{HasCA: source.HasCA}
+		one := model.SetupAlerts{HasCA: source.HasCA, HasHeader: source.HasHeader}
 		one.AlertSource = source.AlertSource
 		out.Alerts = append(out.Alerts, one)
 	}
@@ -124,22 +124,32 @@ func (a *applying) checkAlerts(old *model.SetupAlerts, q model.SetupAlerts) (mod
 	if caIsMissing || slices.Equal(strings.Fields(q.CA), strings.Fields(kept.CA)) {
 		q.CA = kept.CA
 	}
+	headerIsMissing := q.HasHeader && q.Header == ""
+	if headerIsMissing || strings.TrimSpace(q.Header) == kept.Header {
+		q.Header = kept.Header
+	}
 	switch {
 	case q.URL == "" && kept.URL == "":
 		return q, estatefile.NoURL()
 	case q.HasCA && q.CA == "":
 		return q, model.Problemf(model.Refused, "the cluster has no CA for it: create the file that ca-file names, or delete that key")
+	case q.HasHeader && q.Header == "":
+		return q, model.Problemf(model.Refused, "the cluster has no header for it: create the file that header-file names, or delete that key")
 	case q.URL == "":
-		q.URL = kept.URL // a request without a URL would keep the CA too
+		q.URL = kept.URL // a request without a URL would keep the CA and the header too
 	}
 	c, changes, err := a.planAlertSource(a.ctx, a.p, q.AlertSourceRequest)
 	if err == nil && a.relabels {
 		err = checkHold(a.p, "a source of alerts", q.Name, q.On)
 	}
 	if changes && c.Source.Seen.Error != "" {
-		a.plan.Warn(model.SectionAlerts, q.Name, "its query is unchecked, and it holds its hosts until Prometheus answers: "+c.Source.Seen.Error)
+		a.plan.Warn(model.SectionAlerts, q.Name, "it holds its hosts while its alerts are unknown: "+c.Source.Seen.Error)
 	} else if firing := c.Source.Seen.Firing(); changes && len(firing) > 0 {
 		a.plan.Warn(model.SectionAlerts, q.Name, "its query returns "+firing[0].Series+" now, and holds its hosts while it returns any series")
+	} else if changes {
+		if warning := a.queryWarning(a.ctx, c.Server, c.Source.Query, c.Source.Seen); warning != "" {
+			a.plan.Warn(model.SectionAlerts, q.Name, warning)
+		}
 	}
 	q.AlertSource = c.Source.AlertSource
 	return q, err

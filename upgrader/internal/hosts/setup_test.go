@@ -210,7 +210,7 @@ func TestSetup_Alerts(t *testing.T) {
 		}
 		warnings := c.applyFile(labelsSection+"alerts: [{name: shop, query: slow, on: env=staging}]", false,
 			"change labels/n1, change alerts/shop")
-		if !strings.Contains(warnings, "unchecked") {
+		if !strings.Contains(warnings, "while its alerts are unknown") {
 			t.Errorf("warnings: %q", warnings)
 		}
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
 	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -147,6 +148,7 @@ func checkedHosts(p *process) *hosts.Service {
 	s := hostControls(p)
 	s.Agents = p.agent.Hosts()
 	s.Prometheus = p.askPrometheus
+	s.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.Reach) { return none }
 	s.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return time.Hour, true }
 	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
 	return s

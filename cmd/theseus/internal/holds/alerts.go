@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -37,16 +39,19 @@ func setAlertsCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("set NAME --query PROMQL", "Add a source of alerts, or replace it", 1, 1, nil)
 	c.Long = c.Short + `.
 
-No turn begins on its hosts while the query returns a series, or Prometheus does not answer. On a
-first host that also stops the bake. Alerts whose names begin with Theseus do not count.
+No turn begins on its hosts while the query returns a series, or can match none of Prometheus's
+rules, or Prometheus does not answer. On a first host that also stops the bake. Alerts whose names
+begin with Theseus do not count.
 
-The URL may have a user and a password, so it is read from a file and never shown.`
+The URL and the header may hold secrets, so they are read from files and never shown.`
 	var q model.AlertSourceRequest
-	var urlFile, caFile string
+	var urlFile, caFile, headerFile string
 	f := c.Flags()
-	cli.TextVar(f, &q.Query, "query", "a query in `PROMQL`, such as 'ALERTS{alertstate=\"firing\",severity=\"page\"}'")
-	cli.TextVar(f, &urlFile, "url-file", "`FILE` whose first line is the URL of Prometheus; - is stdin (default: keep the URL and its CA)")
+	cli.TextVar(f, &q.Query, "query", "a query in `PROMQL`, such as 'ALERTS{alertstate=\"firing\",severity=\"critical\"}'")
+	cli.TextVar(f, &urlFile, "url-file", "`FILE` whose first line is the URL of Prometheus; - is stdin (default: keep the URL, its CA and its header)")
 	cli.TextVar(f, &caFile, "ca-file", "`FILE` with the CA of Prometheus's certificate, in PEM (default: the CAs that the members trust)")
+	cli.TextVar(f, &headerFile, "header-file", "`FILE` with an HTTP header on each line, such as X-Scope-OrgID: TENANT for Mimir")
+	cli.OwnVariable(f.Lookup("header-file"))
 	cli.OwnVariable(f.Lookup("url-file")) // that of `notify set` names another secret
 	cli.OwnVariable(f.Lookup("ca-file"))
 	cli.SelectorVar(f, &q.On, "on", "only the `HOSTS` with these labels or names, such as env=staging")
@@ -58,6 +63,9 @@ The URL may have a user and a password, so it is read from a file and never show
 		if q.AlertServer, err = readServer(a, urlFile, caFile); err != nil {
 			return err
 		}
+		if q.Header, err = readHeader(headerFile); err != nil {
+			return err
+		}
 		return a.WithGuards(c, func(api *client.Client) error {
 			s, err := api.SetAlertSource(c.Context(), q)
 			if err != nil {
@@ -65,7 +73,10 @@ The URL may have a user and a password, so it is read from a file and never show
 			}
 			hosts := natural.List(s.Hosts, hostsShown)
 			if s.Error != "" {
-				return a.Tell(nil, "warning: the alerts %s are set, and hold %s until Prometheus answers: %s", s.Name, hosts, s.Error)
+				return a.Tell(nil, "warning: the alerts %s are set, and hold %s while they are unknown: %s", s.Name, hosts, s.Error)
+			}
+			if s.Warning != "" {
+				a.Tell(nil, "warning: %s", s.Warning)
 			}
 			return a.Tell(nil, "the alerts %s from %s can hold %s; firing now: %d", s.Name, s.Place, hosts, len(s.Firing))
 		})
@@ -93,9 +104,27 @@ func readServer(a *cli.App, urlFile, caFile string) (s model.AlertServer, err er
 	return s, nil
 }
 
+func readHeader(file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	if _, err := os.Stat(file); err != nil && strings.Contains(file, ":") { // the error of a read would print it
+		return "", errors.New("--header-file looks like the header itself: put it into a file, and name that file")
+	}
+	text, err := textfile.ReadArmored(file)
+	if err != nil {
+		return "", fmt.Errorf("read the header: %w", err)
+	}
+	header := strings.TrimSpace(string(text))
+	if header == "" {
+		return "", fmt.Errorf("read the header: %s is empty", file)
+	}
+	return header, nil
+}
+
 func testAlertsCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("test NAME", "Ask Prometheus from every member that can become leader", 1, 1, nil)
-	c.Long = c.Short + ".\n\nIt exits with 1 if a member gets no answer."
+	c.Long = c.Short + ".\n\nIt exits with 1 if a member gets no answer, or the query can match no alert."
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
 			all, err := api.TestAlertSource(c.Context(), args[0])
@@ -106,7 +135,7 @@ func testAlertsCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if slices.ContainsFunc(all, func(one model.AlertTest) bool { return one.Error != "" }) {
-				return errors.New("not every member gets an answer: repair Prometheus, or correct the URL with `theseus alerts set`")
+				return errors.New("the alerts are unknown to a member: repair Prometheus, or correct the URL or the query with `theseus alerts set`")
 			}
 			return nil
 		})
@@ -142,6 +171,10 @@ func writeSources(w io.Writer, all []model.AlertSourceStatus) {
 func writeTests(w io.Writer, all []model.AlertTest) {
 	table.Page(w)
 	for _, one := range all {
-		table.Said(w, one.Member, describeAnswer(w, one.Firing, one.Error)...)
+		lines := describeAnswer(w, one.Firing, one.Error)
+		if one.Warning != "" {
+			lines = append(lines, "warning: "+one.Warning)
+		}
+		table.Said(w, one.Member, lines...)
 	}
 }

@@ -1,4 +1,5 @@
-// Package promquery asks Prometheus which series a query returns. Its errors contain no part of the URL but its host.
+// Package promquery asks Prometheus which series a query returns. Its errors contain no header, and no part of the URL
+// but its host.
 package promquery
 
 import (
@@ -35,10 +36,10 @@ const (
 // ErrQuery marks the errors that only another query can mend.
 var ErrQuery = errors.New("invalid query")
 
-// ErrAddress marks the answers that only another URL or CA can mend.
-var ErrAddress = errors.New("wrong URL or CA")
+// ErrAddress marks the answers that only another URL, CA or header can mend.
+var ErrAddress = errors.New("wrong URL, CA or header")
 
-// Check returns an error unless a server's URL and certificates are well-formed.
+// Check returns an error unless a server's URL, certificates and header are well-formed.
 func Check(s model.AlertServer) error {
 	u, err := url.Parse(s.URL)
 	switch {
@@ -52,7 +53,8 @@ func Check(s model.AlertServer) error {
 	case s.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(s.CA)):
 		return errors.New("ca: expected certificates in PEM")
 	}
-	return nil
+	_, err = parseHeader(s.Header)
+	return err
 }
 
 // Place returns the part of the URL that is safe to display.
@@ -79,7 +81,7 @@ func Firing(ctx context.Context, s model.AlertServer, query string) (series []st
 		return nil, x.explain(s, err)
 	}
 	for _, sample := range vector {
-		if !strings.HasPrefix(string(sample.Metric[prom.AlertNameLabel]), "Theseus") {
+		if !isOwn(string(sample.Metric[prom.AlertNameLabel])) {
 			series = append(series, describe(sample.Metric))
 		}
 	}
@@ -90,9 +92,12 @@ func Firing(ctx context.Context, s model.AlertServer, query string) (series []st
 	return slices.Compact(series), nil
 }
 
+// isOwn reports whether an alert is one of Theseus, which a patch itself may cause.
+func isOwn(name string) bool { return strings.HasPrefix(name, "Theseus") }
+
 // describe names an alert by its own name. It stays the same series when it goes from pending to firing.
 func describe(m prom.Metric) string {
-	if m[prom.MetricNameLabel] == "ALERTS" {
+	if m[prom.MetricNameLabel] == alertsMetric {
 		m[prom.MetricNameLabel] = m[prom.AlertNameLabel]
 		delete(m, prom.AlertNameLabel)
 		delete(m, "alertstate")
@@ -100,9 +105,9 @@ func describe(m prom.Metric) string {
 	return plain(m.String())
 }
 
-// quote returns a server's own text without the secrets of its URL.
+// quote returns a server's own text without the secrets of its URL and header.
 func quote(s model.AlertServer, text string) string {
-	return plain(scrub.New(scrub.OfURL(s.URL)).Text(text))
+	return plain(scrub.New(slices.Concat(scrub.OfURL(s.URL), scrub.OfHeader(s.Header))).Text(text))
 }
 
 // plain keeps a server's text on one line, and from looking like an advised command.
@@ -118,6 +123,8 @@ func plain(text string) string {
 // exchange limits the size of an answer, and remembers its status and date.
 type exchange struct {
 	transport *http.Transport
+	header    string
+	limit     int64
 	status    int
 	date      string // the server's clock
 }
@@ -128,7 +135,8 @@ func newExchange(s model.AlertServer) *exchange {
 		config.RootCAs = x509.NewCertPool()
 		config.RootCAs.AppendCertsFromPEM([]byte(s.CA))
 	}
-	return &exchange{transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true}}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true}
+	return &exchange{transport: transport, header: s.Header, limit: answerLimit}
 }
 
 // answer is the body of a response from /api/v1/query.
@@ -181,6 +189,9 @@ func (x *exchange) send(ctx context.Context, method string, u *url.URL, form str
 	if err != nil {
 		return nil, err
 	}
+	if r.Header, err = parseHeader(x.header); err != nil {
+		return nil, err
+	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	resp, err := (&http.Client{Transport: x.transport, CheckRedirect: noRedirect}).Do(r)
@@ -190,7 +201,7 @@ func (x *exchange) send(ctx context.Context, method string, u *url.URL, form str
 	defer resp.Body.Close()
 	x.status = resp.StatusCode
 	x.date = resp.Header.Get("Date")
-	return io.ReadAll(http.MaxBytesReader(nil, resp.Body, answerLimit))
+	return io.ReadAll(http.MaxBytesReader(nil, resp.Body, x.limit))
 }
 
 func (x *exchange) explain(s model.AlertServer, err error) error {
@@ -201,7 +212,8 @@ func (x *exchange) explain(s model.AlertServer, err error) error {
 	case tooLong:
 		why = "its answer exceeds 1 MiB: narrow the query"
 	case x.status == http.StatusUnauthorized, x.status == http.StatusForbidden:
-		return fmt.Errorf("%w: %s answered %d to its user and password", ErrAddress, Place(s), x.status)
+		return fmt.Errorf("%w: %s answered %d: check the user and the password, and any header that it needs, "+
+			"such as Mimir's X-Scope-OrgID", ErrAddress, Place(s), x.status)
 	case x.status == http.StatusNotFound, x.status == http.StatusBadRequest, x.status/100 == 3:
 		return fmt.Errorf("%w: %s answered %d; the URL needs the right scheme, and ends where /api/v1 begins", ErrAddress, Place(s), x.status)
 	case untrusted, errors.Is(err, http.ErrSchemeMismatch):

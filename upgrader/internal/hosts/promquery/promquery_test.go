@@ -24,6 +24,13 @@ func startPrometheus(t *testing.T) model.AlertServer {
 	needs.Program(t, "prometheus")
 	dir := t.TempDir()
 	promserver.Write(t, dir, "127.0.0.1", map[string]string{"ShopDown": "vector(1)", "TheseusMemberDown": "vector(1)"})
+	rules, err := os.ReadFile(filepath.Join(dir, "rules.yml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "rules.yml"), append(rules, quietRules...), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	ca, caErr := os.ReadFile(filepath.Join(dir, "ca.pem"))
 	log, logErr := os.Create(filepath.Join(dir, "log"))
 	if err := errors.Join(caErr, logErr); err != nil {
@@ -46,7 +53,7 @@ func startPrometheus(t *testing.T) model.AlertServer {
 			continue
 		}
 		s := model.AlertServer{URL: "https://" + promserver.Login + "@" + string(address.Find(said)), CA: string(ca)}
-		if series, _ := Firing(t.Context(), s, "count(ALERTS) == 2"); len(series) > 0 {
+		if series, _ := Firing(t.Context(), s, "count(ALERTS) == 2 and on() load"); len(series) > 0 {
 			return s
 		}
 	}
@@ -87,6 +94,7 @@ func TestFiring_RealPrometheus(t *testing.T) {
 	} {
 		wantAnswer(t, s, query, want)
 	}
+	examineQuietRules(t, s)
 	for want, server := range map[string]model.AlertServer{
 		"[ShopDown]":     {URL: s.URL + "/", CA: s.CA},
 		"does not trust": {URL: s.URL},
@@ -128,9 +136,27 @@ func TestFiring_ProxyAllowsOnlyGet(t *testing.T) {
 	wantAnswer(t, model.AlertServer{URL: server.URL + "/prefix"}, "up", "[up] <nil>")
 }
 
+func TestFiring_Header(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		tenant := r.Header.Get("X-Scope-OrgID")
+		if tenant == "" {
+			http.Error(w, "no org id", http.StatusUnauthorized)
+			return
+		}
+		io.WriteString(w, emptyAnswer(`"warnings":["the tenant `+tenant+` is limited"]`))
+	}))
+	defer server.Close()
+	wantAnswer(t, model.AlertServer{URL: server.URL}, "ALERTS", "X-Scope-OrgID")
+	wantAnswer(t, model.AlertServer{URL: server.URL, Header: "A: b\r\nX-Scope-OrgID: " + promserver.Password}, "ALERTS", "the tenant *** is")
+}
+
 func TestCheck_BadServers(t *testing.T) {
 	for _, s := range []model.AlertServer{
 		{URL: "prometheus:9090"}, {URL: "ftp://p"}, {URL: "https://eve:12/secret@p"}, {URL: "https://eve:secret#@p"},
+		{URL: "http://p", Header: "secret"}, {URL: "http://p", Header: "A secret: b"}, {URL: "http://p", Header: "secret:"},
+		{URL: "http://p", Header: "A: secret\rB: c"}, {URL: "http://p", Header: "A: secret\u00e9"}, {URL: "http://p", Header: " \n"},
+		{URL: "http://p", Header: "host: secret"}, {URL: "http://p", Header: "A: b\na: secret"},
+		{URL: "http://p", Header: "A: " + strings.Repeat("secret", headerLimit)},
 		{URL: "http://p", CA: "x"}, {URL: "https://p", CA: "x"}, {URL: "https://p/" + strings.Repeat("secret", urlLimit)},
 	} {
 		if err := Check(s); err == nil || strings.Contains(err.Error(), "secret") {
