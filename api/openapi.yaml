@@ -817,6 +817,7 @@ components:
               Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}
               NotTried: {type: array, items: {type: string}, description: "the steps of a client that no turn can try, with remedies; not in the list of services"}
               ClientFault: {type: string, description: "the client checks that have worked, and now fail or cannot run; it does not change Healthy"}
+              OwnTestFault: {type: string, description: "the failure of the healthy command in the host's host.yaml; it does not change Healthy"}
               InMaintenance: {type: boolean, description: "its host has a maintenance, at any step"}
     Host:
       type: object

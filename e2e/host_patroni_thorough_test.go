@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -51,10 +52,20 @@ printf '[Unit]\nAfter=multi-user.target\n[Service]\nType=oneshot\nExecStart=-/us
 printf '[Timer]\nOnActiveSec=1\nOnUnitInactiveSec=25\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n' > guests.timer
 systemctl enable --quiet --now guests.timer`
 
+// limitedAndReloaded gives each address ten new connections in a second at each of HAProxy's listeners, and reloads HAProxy every second.
+const limitedAndReloaded = `sed -i -e '/^global/a max-spread-checks 50ms' \
+	-e '/^listen/a stick-table type ip size 1k store conn_rate(1s)' -e '/^listen/a tcp-request connection track-sc0 src' \
+	-e '/^listen/a tcp-request connection reject if { sc0_conn_rate gt 10 }' /etc/haproxy/haproxy.cfg
+cd /etc/systemd/system; mkdir -p haproxy.service.d
+printf '[Service]\nExecReload=/bin/kill -USR2 $MAINPID\n' > haproxy.service.d/reload.conf
+printf '[Service]\nExecStart=/bin/sh -c "while sleep 1; do systemctl reload haproxy; done"\n[Install]\nWantedBy=multi-user.target\n' > reloads.service
+systemctl daemon-reload; systemctl enable --quiet --now reloads`
+
 func TestPatroni_HarmlessPatches(t *testing.T) {
 	t.Parallel()
 	l := newPatroniLab(t, builder.PatroniRoot)
 	l.onEach(comingAndGoing)
+	l.onEach(limitedAndReloaded)
 	l.onEach("echo BALANCER_SECONDS=1 | install -m 600 /dev/stdin /etc/theseus/services/patroni.env") // there are no readers
 	first := l.host("n2")
 	l.awaitOn(first, "grep n2 /share/guests")
@@ -93,7 +104,42 @@ func TestPatroni_HarmlessPatches(t *testing.T) {
 		l.onEach("dpkg-query --show " + c.name + " | grep " + suffix + "$; curl -sS http://localhost:8080")
 		l.wantWithheld()
 		check(t, l.stack.AwaitSettled(testContext(t)))
-		l.wantReads()
+		l.awaitOn(first, "psql -X --command 'select 1' postgres://shop:"+lab.ShopPassword+"@192.0.2.100:5001/postgres")
+	}
+}
+
+// ownTestExample returns the line for host.yaml in the manual.
+func ownTestExample(t *testing.T) string {
+	page := string(must[[]byte](t)(os.ReadFile("../docs/clients.md")))
+	_, rest, _ := strings.Cut(page, "```yaml\n")
+	example, _, found := strings.Cut(rest, "```")
+	if !found {
+		t.Fatal("the page has no example")
+	}
+	return example
+}
+
+// The client checks use Go's TLS, and replication falls back to a plain connection. So only the team's own test sees this fault.
+func TestPatroni_LibpqWithoutTLS(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.SmallPatroniRoot)
+	l.on(must[*lab.Host](t)(l.stack.Leader(testContext(t))), `psql -X --username postgres --command 'create database shop owner shop'
+		psql -X --username postgres shop --command 'create table orders (id int primary key); grant select on orders to shop'`)
+	l.onEach(`grep -q '^\* *=' /etc/pgbouncer/pgbouncer.ini || { sed -i '/^\[databases\]/a shop = host=/var/run/postgresql' /etc/pgbouncer/pgbouncer.ini
+			pkill -HUP pgbouncer; }
+		echo '*:*:shop:shop:` + lab.ShopPassword + `' | install -m 600 /dev/stdin /etc/theseus/pgpass
+		cat >> /etc/theseus/host.yaml <<'END'` + "\n" + ownTestExample(t) + "END")
+	l.awaitOn(l.Hosts[0], "theseus status -o table | (! grep 'healthy command')")
+	const version = "dpkg-query --show libpq5"
+	before := l.onEach(version)
+	check(t, l.apt.Rebuild(testContext(t), "libpq5", "a", `LC_ALL=C sed -i 's/TLSv1\.2/TLSv1.1/g' usr/lib/*/libpq.so.5.*`))
+
+	out := l.theseus(7, patchNow+" --first n2 --bake 1s --health-wait 1m")
+
+	wantWords(t, out, "the healthy command", "the host is healthy again")
+	l.wantAsBefore(version, before)
+	for _, h := range l.others(l.host("n2")) {
+		l.on(h, "if grep 'upgrade libpq5' /var/log/dpkg.log; then exit 1; fi")
 	}
 }
 

@@ -20,7 +20,11 @@ func (in *recipeInstance) wantClients(want ...string) clientcheck.List {
 	check(in.t, json.Unmarshal([]byte(out), &checks))
 	var got []string
 	for _, c := range checks {
-		got = append(got, c.Step+": "+string(c.Result))
+		result := string(c.Result)
+		if c.Full {
+			result = "full"
+		}
+		got = append(got, c.Step+": "+result)
 	}
 	if !slices.Equal(got, want) {
 		in.t.Errorf("got %q, want %q\n%s", got, want, out)
@@ -37,13 +41,97 @@ func TestRecipeClients_PostgreSQL(t *testing.T) {
 	const secure, begun = "TLS: passed", "the start of a login: passed"
 	stranger := clientcheck.Report{Checks: in.wantClients(secure, begun, "a login with a query: untried")}
 	wantWords(t, stranger.Notes()[0], "add CLIENT_USER=NAME and CLIENT_PASSWORD=PASSWORD to /etc/theseus/services/postgresql.env")
-	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret").wantClients(secure, begun, "a login with a query: passed")
-	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=wrong").wantClients(secure, begun, "a login with a query: refused")
+	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret").wantClients(secure, begun, "a login with a query: passed", "a write: passed")
+	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=wrong").wantClients(secure, begun, "a login with a query: refused", "a write: refused")
 	in.with("SKIP_CLIENT_CHECKS=all").wantClients("a client's request: untried")
 	in.stop()
 	if got := in.sh("grep -c 'authentication failed' log"); got != "1" {
 		t.Errorf("the log has %s failed logins, want only that of the wrong password", got)
 	}
+}
+
+// wantWrite runs the client checks of a PostgreSQL without TLS, and returns that of the write.
+func (in *recipeInstance) wantWrite(result string) clientcheck.Check {
+	in.t.Helper()
+	client := in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret")
+	checks := client.wantClients("TLS: failed", "the start of a login: passed", "a login with a query: passed", "a write: "+result)
+	return checks[len(checks)-1]
+}
+
+func TestRecipeClients_PostgreSQLWrite(t *testing.T) {
+	t.Parallel()
+	all := newRecipePostgreSQL(t, 1)
+	for i := range all {
+		all[i] = all[i].with("PGPORT=" + recipePort(t))
+		all[i].sh("echo 'host all all all scram-sha-256' >> data/pg_hba.conf")
+		all[i].start(postgresServer + " -h " + recipeHost)
+		all[i].repeats("psql -Xwc 'select 1'")
+	}
+	primary, standby := all[0], all[1]
+	const objects = "psql -XAtwc 'select (select count(*) from pg_class), (select count(*) from pg_namespace)'"
+	before := primary.sh(objects)
+	primary.wantWrite("passed")
+	if after := primary.sh(objects); after != before {
+		t.Errorf("the write has changed the numbers of relations and schemas from %s to %s", before, after)
+	}
+	if write := standby.wantWrite("untried"); !write.Optional {
+		t.Errorf("a standby has the note %q", write)
+	}
+
+	primary.sql("alter role copier set default_transaction_read_only = on")
+	wantWords(t, primary.wantWrite("unreached").Detail, "read-only")
+	primary.sql("alter role copier reset all; revoke temporary on database postgres from public")
+	wantWords(t, primary.wantWrite("untried").String(), "not tried: grant copier the right TEMPORARY")
+}
+
+// awaitFull waits until the probe says that the server is full.
+func (in *recipeInstance) awaitFull() {
+	in.t.Helper()
+	check(in.t, lab.Until(testContext(in.t), "the server to be full", func() (bool, error) {
+		var answer recipes.Answer
+		err := json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+recipes.Probe)), &answer)
+		return answer.Full, err
+	}))
+}
+
+func TestRecipeClients_PostgreSQLFull(t *testing.T) {
+	t.Parallel()
+	in := newRecipePostgreSQL(t, 0)[0].with("PGPORT=" + recipePort(t))
+	in.sh("echo 'host all all all scram-sha-256' >> data/pg_hba.conf")
+	in.start(postgresServer + " -h " + recipeHost + " -c max_connections=4 -c superuser_reserved_connections=0")
+	in.succeeds(manifest.Healthy)
+	in.sql("alter role copier connection limit 0")
+	client := in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret")
+	client.wantClients("TLS: failed", "the start of a login: passed", "a login with a query: full", "a write: full")
+	for range 4 {
+		in.start(`sh -c 'while [ -e data/postmaster.pid ]; do psql -Xwc "select pg_sleep(3600)"; done & trap "kill $!" TERM; wait'`)
+	}
+	in.awaitFull()
+}
+
+func TestRecipeClients_RedisFull(t *testing.T) {
+	t.Parallel()
+	in := newRecipeInstance(t, "redis", "redis", "REDIS_HOST="+recipeHost, "REDIS_PORT="+recipePort(t))
+	in.link("redis-check-rdb", "bin/redis-server")
+	in.start("bin/redis-server --bind $REDIS_HOST --port $REDIS_PORT --save '' --maxmemory 1")
+	in.succeeds(manifest.Healthy)
+	in.wantClients("the login: passed", "a read: passed", "an empty write: full")
+	in.start("redis-cli -h $REDIS_HOST -p $REDIS_PORT -r -1 -i 1 config set maxclients 1")
+	in.awaitFull()
+}
+
+func TestRecipeClients_NginxLimit(t *testing.T) {
+	t.Parallel()
+	in := startRecipeNginx(t, "nginx", "nginx", "return 200;")
+	in.succeeds(manifest.Healthy)
+	in.stop()
+	in.sh(`echo page > index.html; chmod 755 .
+		sed -i 's|return 200;|root '$DIR';|; s|http {|& limit_req_zone $binary_remote_addr zone=each:1m rate=1r/s; limit_req zone=each;|' conf`)
+	in.start("$DIR/usr/sbin/nginx -c $DIR/conf")
+	in.succeeds(manifest.Healthy)
+	const page = "the client's page: passed"
+	url := in.sh("echo $URL")
+	in.with("CLIENT_URLS="+url+"/ "+url+"/index.html").wantClients(page, page, "a request: passed", "the page: passed")
 }
 
 func TestRecipeClients_Etcd(t *testing.T) {

@@ -242,7 +242,7 @@ type HostWork struct {
 	Repaired bool `json:"repaired,omitempty" level:"10"`
 	// LeftBehind is set if the run goes on without this host, which has failed its checks.
 	LeftBehind bool `json:"left-behind,omitempty" level:"10"`
-	// Unserved names the services that have lost a client check since the patch that an undo takes back.
+	// Unserved names the services that have lost a client check since the patch that an undo takes back, and the host's own test.
 	Unserved []string `json:"unserved,omitempty" level:"11"`
 	// NotAdmitted holds the planned updates that the host was not allowed to install at its turn.
 	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty" level:"11"`

@@ -238,6 +238,8 @@ type ServiceMember struct {
 	// NotTried describes the steps of a client that no turn can try, with remedies. The list of all services leaves it out.
 	NotTried []string `json:",omitempty"`
 	// ClientFault describes the client checks that have worked, and now fail or cannot run. It does not change Healthy.
-	ClientFault   string `json:",omitempty"`
+	ClientFault string `json:",omitempty"`
+	// OwnTestFault is the failure of the healthy command in the host's host.yaml. It does not change Healthy either.
+	OwnTestFault  string `json:",omitempty"`
 	InMaintenance bool   `json:",omitempty"` // at any step
 }

@@ -151,6 +151,8 @@ type Probe struct {
 	Restarting bool `json:"restarting,omitempty"`
 	// Syncing is set if the instance reports that it copies or loads its data, or changes its role.
 	Syncing bool `json:"syncing,omitempty"`
+	// Full is set if the instance has turned the probe away because it is full, or limits its clients.
+	Full bool `json:"full,omitempty"`
 }
 
 // Result is the outcome of a command or a switch. A method returns an error only if the

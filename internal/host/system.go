@@ -32,6 +32,8 @@ type System interface {
 	// Condition records the host's units, mounts, ports and routes, and runs the healthy command of host.yaml.
 	// The first call after Reboot also starts the services that ran before it, and now wait for a client of their socket.
 	Condition(ctx context.Context) (condition.Condition, error)
+	// OwnTest runs only that command.
+	OwnTest(ctx context.Context) (OwnTest, error)
 
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
 	// lists, and resolves and downloads the updates. If run is "", it keeps no download. Otherwise it deletes the
@@ -218,4 +220,10 @@ type Others struct {
 	Restart  []string `json:"restart,omitempty"`  // the units that can be restarted
 	Reboot   []string `json:"reboot,omitempty"`   // the units that only a reboot restarts safely
 	Services []string `json:"services,omitempty"` // the services that would stop with those in Restart
+}
+
+// OwnTest is the result of the team's own test, the healthy command of host.yaml. It is zero if the host has none.
+type OwnTest struct {
+	Passed  bool   `json:"passed,omitempty"`
+	Failure string `json:"failure,omitempty"`
 }

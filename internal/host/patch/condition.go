@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/shell"
@@ -41,6 +42,22 @@ func (l Local) Condition(ctx context.Context) (now condition.Condition, err erro
 	now.Ignore = c.Ignore
 	now.Unhealthy = l.runHealthy(ctx, c)
 	return now, ctx.Err()
+}
+
+// OwnTest implements host.System.
+func (l Local) OwnTest(ctx context.Context) (host.OwnTest, error) {
+	if !l.Enabled() {
+		return host.OwnTest{}, nil
+	}
+	c, err := l.hostConfig()
+	if err != nil {
+		return host.OwnTest{Failure: err.Error()}, nil
+	}
+	if c.Healthy == "" {
+		return host.OwnTest{}, nil
+	}
+	failure := l.runHealthy(ctx, c)
+	return host.OwnTest{Passed: failure == "", Failure: failure}, ctx.Err()
 }
 
 // runHealthy returns the failure of the healthy command in host.yaml, or "".

@@ -58,6 +58,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Result, err = whole.RestartPostponed(ctx, q.Run)
 	case OpCondition:
 		a.Condition, err = whole.Condition(ctx)
+	case OpOwnTest:
+		a.OwnTest, err = whole.OwnTest(ctx)
 	case OpRestartOthers:
 		a.Result, err = whole.RestartOthers(ctx)
 	case OpReboot:

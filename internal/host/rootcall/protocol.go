@@ -29,7 +29,7 @@ const Protocol = 1
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
-// and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt and outage.
+// and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt, outage and own-test.
 const HelperLevel = attemptsLevel
 
 const (
@@ -75,6 +75,7 @@ const (
 	OpHostKeys   Operation = "host-keys"
 
 	OpCondition     Operation = "condition"
+	OpOwnTest       Operation = "own-test"
 	OpRestartOthers Operation = "restart-others"
 	OpHold          Operation = "hold"
 	OpRefresh       Operation = "refresh"
@@ -100,7 +101,7 @@ const (
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
 		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound, OpShield, OpRestartPostponed,
-		OpReview, OpKeepNote, OpNote, OpIdentify, OpUpgradeSelf}, o)
+		OpReview, OpKeepNote, OpNote, OpOwnTest, OpIdentify, OpUpgradeSelf}, o)
 }
 
 // SendsPackage reports whether the helper may go on to read a package from the connection.
@@ -166,6 +167,7 @@ type Response struct {
 	Frozen    host.Frozen         `json:"frozen,omitzero"`
 	Needs     host.Needs          `json:"needs,omitzero"`
 	Condition condition.Condition `json:"condition,omitzero"`
+	OwnTest   host.OwnTest        `json:"ownTest,omitzero"`
 	Progress  system.Progress     `json:"progress,omitzero"`
 	Links     host.Links          `json:"links,omitzero"`
 	Review    host.Review         `json:"review,omitzero"`

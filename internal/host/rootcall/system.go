@@ -97,6 +97,18 @@ func (c Client) Condition(ctx context.Context) (condition.Condition, error) {
 	return a.Condition, err
 }
 
+func (c Client) OwnTest(ctx context.Context) (host.OwnTest, error) {
+	if !c.Enabled() {
+		return host.OwnTest{}, nil
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpOwnTest})
+	if a.Error != "" && a.Level < attemptsLevel { // an older helper runs the command only as a part of the condition
+		now, err := c.Condition(ctx)
+		return host.OwnTest{Passed: err == nil && now.Unknown+now.Unhealthy == "", Failure: now.Unhealthy}, err
+	}
+	return a.OwnTest, err
+}
+
 func (c Client) RestartOthers(ctx context.Context) (host.Result, error) {
 	a, err := c.onHost(ctx, Request{Operation: OpRestartOthers, Limit: 6 * patch.RestartLimit})
 	return a.Result, err

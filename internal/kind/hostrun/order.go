@@ -28,7 +28,11 @@ func (k answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) in
 	return usual
 }
 
-// asClientsSee returns a host's instances. Those that have lost a client check count as unhealthy, whatever the cause.
+// OwnTest stands in HostWork.Unserved for the healthy command of host.yaml. No service can have that name.
+const OwnTest = "the host's own test"
+
+// asClientsSee returns a host's instances. Those that have lost a client check count as unhealthy, whatever the cause, and a lost
+// own test counts as one more.
 func asClientsSee(s spec.Survey, row model.Progress) []model.Instance {
 	if row.Host == nil || len(row.Host.Unserved) == 0 {
 		return s.Instances[row.ID]
@@ -36,6 +40,9 @@ func asClientsSee(s spec.Survey, row model.Progress) []model.Instance {
 	all := slices.Clone(s.Instances[row.ID])
 	for i, in := range all {
 		all[i].Healthy = in.Healthy && !slices.Contains(row.Host.Unserved, in.Service)
+	}
+	if slices.Contains(row.Host.Unserved, OwnTest) {
+		all = append(all, model.Instance{Service: OwnTest})
 	}
 	return all
 }

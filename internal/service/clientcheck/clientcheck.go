@@ -43,6 +43,10 @@ type Check struct {
 	Result Result `json:"result"`
 	Detail string `json:"detail,omitempty"` // the error, or how to allow an untried check
 	Remedy string `json:"remedy,omitempty"` // for a refusal that no update has caused
+	// Full is set with Unreached if the server has answered that it is full, or limits this client.
+	Full bool `json:"full,omitempty"`
+	// Presumed is set if the check need not be meant to pass. It stops counting once it has failed outside a run.
+	Presumed bool `json:"presumed,omitempty"`
 	// Optional is set if many working installations fail the check, so that no note names it.
 	Optional bool `json:"optional,omitempty"`
 	// Costly is set if a server may count the check against this host. A bake does not repeat it.
@@ -62,6 +66,9 @@ func (c Check) String() string {
 		return c.Name() + " works"
 	case Untried:
 		return c.Name() + " is not tried: " + c.Detail
+	}
+	if c.Full {
+		return c.Name() + " is turned away by a full or limited server (" + c.Detail + ")"
 	}
 	return c.Name() + " fails (" + c.Detail + ")"
 }
@@ -83,6 +90,9 @@ func (l List) Where(keep func(Check) bool) (some List) {
 func (l List) With(results ...Result) List {
 	return l.Where(func(c Check) bool { return slices.Contains(results, c.Result) })
 }
+
+// Full returns the checks that a full or limited server has turned away.
+func (l List) Full() List { return l.Where(func(c Check) bool { return c.Full }) }
 
 // Has reports whether l has a check with the name of c.
 func (l List) Has(c Check) bool {

@@ -150,6 +150,7 @@ func (r Runner) probeRecipe(ctx context.Context, m manifest.Service) (p host.Pro
 	}
 	p = host.Probe{Healthy: o.Failure == "", Reason: o.Failure, Version: shell.Excerpt(answer.Version), Leader: leads && answer.Leader}
 	p.Syncing = answer.Syncing
+	p.Full = answer.Full
 	if p.Version == "" {
 		p.NoVersion = cmp.Or(o.Failure, "running-version prints nothing")
 	}

@@ -86,6 +86,7 @@ type Answer struct {
 	Version   string `json:",omitempty"`
 	Leader    bool   `json:",omitempty"`
 	Syncing   bool   `json:",omitempty"` // see driver.Syncing
+	Full      bool   `json:",omitempty"` // see driver.Driver.Full
 }
 
 // NameOfUnit turns postgresql@15-orders.service into postgresql-15-orders.

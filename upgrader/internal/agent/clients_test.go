@@ -22,10 +22,15 @@ type fakeLogin struct {
 	customDrain bool
 	tries       int
 	alter       func(*clientcheck.Report) // if set, modifies each report
+
+	pages func(clientcheck.Selection) clientcheck.List // if set, takes the place of the login
 }
 
 func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.Selection) (clientcheck.Report, error) {
 	defer h.lock()()
+	if h.login.pages != nil {
+		return clientcheck.Report{Checks: h.login.pages(s)}, nil
+	}
 	c := clientcheck.Check{Step: "the login", Target: h.name, Result: clientcheck.Passed}
 	if !s.Includes(c) {
 		return clientcheck.Report{}, nil

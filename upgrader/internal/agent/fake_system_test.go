@@ -35,6 +35,8 @@ type operatingSystem struct {
 	refreshes   int
 	fixes       []model.Fixes
 
+	ownTestFails func() bool // nil if host.yaml has no healthy command
+
 	updates       []model.PackageChange // if set, offered instead of the libc6 update
 	harmless      bool                  // the update does not affect db
 	asksForReboot bool                  // the update asks for a reboot once it is installed
@@ -149,7 +151,22 @@ func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot),
 		Network: condition.Network{Parts: maps.Clone(s.system.network)}, Stops: maps.Clone(s.system.stops),
 		Additional: s.system.additional(), Ignore: s.system.ignore,
-		Managed: []string{s.system.dbUnit}, BadFstab: s.system.badFstab, Unhealthy: s.system.loader.harm()}, nil
+		Managed: []string{s.system.dbUnit}, BadFstab: s.system.badFstab, Unhealthy: cmp.Or(s.system.loader.harm(), s.ownTest().Failure)}, nil
+}
+
+func (s fakeSystem) OwnTest(context.Context) (host.OwnTest, error) {
+	defer s.lock()()
+	return s.ownTest(), nil
+}
+
+func (s fakeSystem) ownTest() host.OwnTest {
+	switch {
+	case s.system.ownTestFails == nil:
+		return host.OwnTest{}
+	case s.system.ownTestFails():
+		return host.OwnTest{Failure: "psql has failed"}
+	}
+	return host.OwnTest{Passed: true}
 }
 
 func (s fakeSystem) RestartOthers(context.Context) (host.Result, error) {

@@ -24,7 +24,7 @@ import (
 type suspect struct {
 	row       model.Progress
 	host, why string
-	pending   bool // it is starting, its member does not answer, or its clients fail for a reason that may lie elsewhere
+	pending   bool // it is starting or full, its member does not answer, or its clients fail for a reason that may lie elsewhere
 	crashed   bool
 }
 
@@ -33,18 +33,22 @@ func (d suspect) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Serv
 // suspects probes the instances that must be healthy now, and returns those that are not.
 func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []suspect) {
 	for _, b := range up.Archive.Services {
-		now := a.monitor.Ask(ctx, members, monitor.Question{Service: b.Name, Log: true, Within: within, Clients: monitor.AfterTurn(up.ID)})
+		q := monitor.Question{Service: b.Name, Log: true, Within: within, Clients: monitor.AfterTurn(up.ID), OwnTest: true}
+		now := a.monitor.Ask(ctx, members, q)
 		for _, row := range up.Members {
 			if row.Service != b.Name || !rollout.Watched(up, row) || members[row.ID].Instance(b.Name) == nil {
 				continue
 			}
 			answer, answered := now.ByMember[row.ID]
-			d := suspect{row: row, host: members[row.ID].Name, why: answer.Reason, pending: answer.Starting, crashed: answer.Crashed}
+			d := suspect{row: row, host: members[row.ID].Name, why: answer.Reason, crashed: answer.Crashed}
+			d.pending = answer.Starting || answer.Full
 			switch {
 			case !answered:
 				d.why, d.pending = "its member does not answer", true
 			case answer.Healthy && answer.LostClients != "":
 				d.why, d.pending = answer.LostClients, true
+			case answer.LostOwnTest != "":
+				d.why = answer.LostOwnTest
 			case rollout.Finished(row):
 				err := answer.Check(pass.Target(up, row))
 				if err == nil {

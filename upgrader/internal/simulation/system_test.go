@@ -32,6 +32,8 @@ func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
 
 // The simulated hosts have only their services.
+func (fakeSystem) OwnTest(context.Context) (host.OwnTest, error) { return host.OwnTest{}, nil }
+
 func (fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	return condition.Condition{}, nil
 }

@@ -38,6 +38,7 @@ function Host({ host }) {
     <td>
       <p class=${host.Healthy ? "good" : "bad"}><${Icon} name=${host.Healthy ? "check" : "cross"} />${healthOf(host)}${host.Reason && html`: <${Prose} text=${host.Reason} />`}</p>
       ${host.ClientFault && html`<p class="drift"><${Icon} name="warning" /><${Prose} text=${host.ClientFault} /></p>`}
+      ${host.OwnTestFault && html`<p class="drift"><${Icon} name="warning" /><${Prose} text=${host.OwnTestFault} /></p>`}
       ${host.Issues?.map((issue) => html`<p key=${issue} class="drift"><${Icon} name="warning" />drift: <${Prose} text=${issue} /></p>`)}
     </td>
   </tr>`;
@@ -65,9 +66,11 @@ export function ServiceSummary({ services }) {
     const healthy = service.Members.filter((host) => host.Healthy).length;
     const drifted = service.Members.filter((host) => host.Issues).map((host) => host.Name);
     const unserved = service.Members.filter((host) => host.ClientFault).map((host) => host.Name);
-    const well = healthy === service.Members.length && drifted.length + unserved.length === 0;
+    const untested = service.Members.filter((host) => host.OwnTestFault).map((host) => host.Name);
+    const well = healthy === service.Members.length && drifted.length + unserved.length + untested.length === 0;
     return html`<li key=${service.Name} class=${well ? "good" : ""}><${Icon} name=${well ? "check" : "warning"} />
       <p><a href="#/services">${service.Name}</a> ${versionsOf(service)}: ${healthy} of ${service.Members.length} healthy${drifted.length > 0 && `, drift on ${drifted.join(", ")}`}${
-        unserved.length > 0 && `, client checks fail on ${unserved.join(", ")}`}</p></li>`;
+        unserved.length > 0 && `, client checks fail on ${unserved.join(", ")}`}${
+        untested.length > 0 && `, your own test fails on ${untested.join(", ")}`}</p></li>`;
   })}</ul>`;
 }

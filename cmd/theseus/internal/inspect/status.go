@@ -275,7 +275,7 @@ func (o *overview) print(w io.Writer) {
 	for _, s := range o.Services {
 		table.Row(w, "service", services.Summary(s, o.hostsAtWork()...))
 	}
-	var issues []string
+	issues := services.OwnTestFaults(o.Services...)
 	for _, issue := range o.Issues {
 		if !slices.Contains(o.NeedsOperator, issue) {
 			issues = append(issues, issue)

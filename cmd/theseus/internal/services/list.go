@@ -53,6 +53,22 @@ func listTable(w io.Writer, all []model.Service) {
 			table.Row(w, "warning: "+Summary(s))
 		}
 	}
+	for _, fault := range OwnTestFaults(all...) {
+		table.Row(w, "warning: "+fault)
+	}
+}
+
+// OwnTestFaults describes each failure of a host's healthy command once, although each service of that host reports it.
+func OwnTestFaults(all ...model.Service) []string {
+	byHost := map[string][]string{}
+	for _, s := range all {
+		for _, m := range s.Members {
+			if m.OwnTestFault != "" {
+				byHost[m.Name] = []string{m.OwnTestFault}
+			}
+		}
+	}
+	return clientcheck.MergeNotes(byHost)
 }
 
 func hasClusters(s model.Service) bool {
@@ -115,6 +131,9 @@ func hostsTable(w io.Writer, s model.Service) {
 	}
 	for _, line := range clientcheck.Few(clientcheck.MergeNotes(notes)) {
 		table.Row(w, "note: "+s.Name+" "+line)
+	}
+	for _, fault := range OwnTestFaults(s) {
+		table.Row(w, "warning: "+fault)
 	}
 }
 

@@ -23,7 +23,8 @@ func (s Server) answer(ctx context.Context, q rootcall.Request, c *call) rootcal
 		a = failed(err)
 	}
 	readOnly := []rootcall.Operation{rootcall.OpProbe, rootcall.OpDrift, rootcall.OpInspect, rootcall.OpLog, rootcall.OpStatus,
-		rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition, rootcall.OpLinks, rootcall.OpClients, rootcall.OpIdentify, rootcall.OpNote}
+		rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition, rootcall.OpLinks, rootcall.OpClients, rootcall.OpIdentify,
+		rootcall.OpNote, rootcall.OpOwnTest}
 	uneventful := q.Operation == rootcall.OpPatch && !a.Progress.Done || q.Operation == rootcall.OpRefresh && !a.Learnt
 	if q.Operation == rootcall.OpAttempt {
 		uneventful = !q.Attempt.Start && !a.Attempt.Gone

@@ -13,10 +13,15 @@ import (
 	"time"
 )
 
-// GetOK returns an error unless a URL answers with a status below 400. CURL_CA_BUNDLE names a further CA.
+// GetOK is a probe that returns an error unless a URL answers with a status below 400.
 func (in *Instance) GetOK(ctx context.Context, url string) error {
 	ctx, cancel := in.Request(ctx)
 	defer cancel()
+	return RepeatIfLimited(ctx, func(ctx context.Context) error { return in.get(ctx, url) })
+}
+
+// get sends one request. CURL_CA_BUNDLE names a further CA.
+func (in *Instance) get(ctx context.Context, url string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
@@ -32,10 +37,8 @@ func (in *Instance) GetOK(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
-	if answer.Body.Close(); answer.StatusCode >= 400 {
-		return badStatus(answer.StatusCode)
-	}
-	return nil
+	answer.Body.Close()
+	return StatusError(answer)
 }
 
 // Reacts ends a connection, and waits until the other side sends anything or ends it too. The kernel accepts

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 )
 
@@ -23,6 +21,8 @@ type Attempt struct {
 	Try func(context.Context) error
 	// Crash, if not nil, is called once Try has passed, and returns the check's LastCrash.
 	Crash func() string
+
+	request *webRequest // set if Try judges the answer to an HTTP request
 }
 
 // WithCrash gives each attempt a LastCrash that is known already.
@@ -80,6 +80,9 @@ func Unreached(err error) error {
 
 // ErrPassedCostly is returned by an attempt that has passed, and whose check is Costly.
 var ErrPassedCostly error = verdict{errors.New("the server has begun a handshake"), clientcheck.Passed}
+
+// ErrFollower is returned by the attempt of a step that only a leader takes. It needs no remedy, so no note names it.
+var ErrFollower = Inconclusive(errors.New("the instance does not lead"))
 
 // Login is the account with which the checks act as a client.
 type Login struct{ User, Password, Database string }
@@ -149,64 +152,4 @@ func (in *Instance) selected(attempts []Attempt, selection clientcheck.Selection
 		return append(some[:clientcheck.Max], Untried("each further listener", "", limit))
 	}
 	return some
-}
-
-// attemptsAtOnce limits the connections that the checks have open.
-const attemptsAtOnce = 16
-
-// RunAttempts runs the selected attempts. The logins go one by one, and end at the first refusal.
-func (in *Instance) RunAttempts(ctx context.Context, attempts []Attempt, selection clientcheck.Selection) clientcheck.List {
-	attempts = in.selected(attempts, selection)
-	checks := make(clientcheck.List, len(attempts))
-	var others errgroup.Group
-	others.SetLimit(attemptsAtOnce)
-	var refusal string
-	for i, a := range attempts {
-		switch {
-		case a.Try == nil:
-			checks[i] = a.Check
-		case !a.Login:
-			others.Go(func() error {
-				checks[i] = in.runAttempt(ctx, a)
-				return nil
-			})
-		case refusal != "":
-			checks[i] = clientcheck.Check{Step: a.Step, Target: a.Target, Result: clientcheck.Refused, Detail: refusal, Optional: true}
-		default:
-			checks[i] = in.runAttempt(ctx, a)
-			if checks[i].Result == clientcheck.Refused {
-				refusal = checks[i].Detail
-			}
-		}
-	}
-	others.Wait() // the results are in checks
-	return checks
-}
-
-func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check {
-	ctx, cancel := in.Request(ctx)
-	defer cancel()
-	c := a.Check
-	err := a.Try(ctx)
-	if err == nil || errors.Is(err, ErrPassedCostly) {
-		c.Result = clientcheck.Passed
-		c.Costly = c.Costly || err != nil
-		if a.Crash != nil {
-			c.LastCrash = a.Crash()
-		}
-		return c
-	}
-	c.Result = clientcheck.Failed
-	if v, marked := errors.AsType[verdict](err); marked {
-		c.Result = v.result
-	}
-	c.Detail = fmt.Sprintf("%.300s", in.message(err))
-	switch {
-	case c.Result == clientcheck.Refused:
-		c.Optional = false
-		c.Remedy = in.refusalRemedy()
-	case ctx.Err() != nil:
-		c.Detail = fmt.Sprintf("no answer within %v", in.RequestLimit())
-	}
-	return c
 }

@@ -43,6 +43,8 @@ type Driver struct {
 	Probe func(context.Context, *Instance) (State, error)
 	// Clients returns the client checks of the instance. They must change no data, and present no password that is known to be wrong.
 	Clients func(context.Context, *Instance) ([]Attempt, error)
+	// Full, if not nil, reports whether an error of Probe or of a client check is the answer of a server at one of its limits.
+	Full func(error) bool
 	// Cluster, if not nil, returns the name or ID of the instance's cluster. Two members of one cluster must never
 	// get different answers, so in doubt it returns an error.
 	Cluster func(context.Context, *Instance) (string, error)
@@ -98,6 +100,7 @@ func Main(all []Driver, args []string) int {
 }
 
 func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code int, err error) {
+	in.full = d.Full
 	if do := d.Commands[c]; do != nil {
 		if c == manifest.SafeToStop && in.Getenv("ALLOW_OUTAGE") == "yes" {
 			do = d.CanStop
@@ -149,6 +152,7 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 		answer := recipes.Answer{Version: state.Version, Leader: state.Leader, Syncing: IsSyncing(err)}
 		if err != nil {
 			answer.Unhealthy = in.message(err)
+			answer.Full = in.isFull(err)
 		}
 		json.NewEncoder(in.Stdout).Encode(answer) // the caller notices a missing answer
 	case c == manifest.Healthy && err != nil, c == manifest.RunningVersion && state.Version == "":

@@ -23,6 +23,7 @@ type Instance struct {
 	Getenv func(key string) string
 
 	settings []setting
+	full     func(error) bool // see Driver.Full
 }
 
 // NewInstance returns an instance that has used no setting yet.

@@ -3,7 +3,6 @@ package driver
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,22 +10,8 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"strings"
-	"sync"
 	"sync/atomic"
 )
-
-// badStatus is an HTTP status that fails a request.
-type badStatus int
-
-func (s badStatus) Error() string {
-	return fmt.Sprintf("the answer is %d %s", int(s), http.StatusText(int(s)))
-}
-
-// StatusOf returns the HTTP status that has caused an error, or 0.
-func StatusOf(err error) int {
-	status, _ := errors.AsType[badStatus](err)
-	return int(status)
-}
 
 // Page is a page at a listener of this host.
 type Page struct {
@@ -41,35 +26,30 @@ func (p Page) Target() string {
 	return strings.TrimSuffix(p.Scheme+"://"+p.Address+p.Path+"#"+p.Name, "#")
 }
 
-// Attempts judges one request twice: a page that needs a login must still be answered, and one that was delivered must still be.
+// Attempts returns the checks of the page, which share one request.
 func (p Page) Attempts() []Attempt {
-	var once sync.Once
-	var status int
-	var err error
-	below := func(limit int) func(context.Context) error {
-		return func(ctx context.Context) error {
-			once.Do(func() { status, err = p.get(ctx) })
-			if err == nil && status >= limit {
-				return Unreached(badStatus(status))
-			}
-			return err
-		}
-	}
+	r := &webRequest{send: p.get}
 	if p.HTTP2 {
-		return []Attempt{Try("a request with HTTP/2", p.Target(), below(500)).AsOptional()}
+		return []Attempt{r.attempt("a request with HTTP/2", p.Target(), exceptClientErrors).AsOptional()}
 	}
-	return []Attempt{Try("a request", p.Target(), below(500)), Try("the page", p.Target(), below(400)).AsOptional()}
+	return r.pageAttempts(p.Target())
+}
+
+// pageAttempts judges one request twice: a page that needs a login must still be answered, and one that was delivered must still be.
+func (r *webRequest) pageAttempts(target string) []Attempt {
+	asItIs := func(err error) error { return err }
+	return []Attempt{r.attempt("a request", target, exceptClientErrors), r.attempt("the page", target, asItIs).AsOptional()}
 }
 
 // maxPage is how much of a page is read.
 const maxPage = 64 << 10
 
-func (p Page) get(ctx context.Context) (status int, err error) {
+func (p Page) get(ctx context.Context) error {
 	var sent atomic.Bool
 	trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
 	r, err := http.NewRequestWithContext(httptrace.WithClientTrace(ctx, trace), http.MethodGet, p.Scheme+"://"+p.Address+p.Path, nil)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	r.Host = cmp.Or(p.Name, r.Host)
 	r.Header.Set("User-Agent", "theseus")
@@ -80,14 +60,16 @@ func (p Page) get(ctx context.Context) (status int, err error) {
 	web.DialContext = func(context.Context, string, string) (net.Conn, error) { return p.dial(ctx) }
 	answer, err := web.RoundTrip(r)
 	if err != nil && sent.Load() && ctx.Err() != nil { // the back end may be slow
-		return 0, Unreached(err)
+		return Unreached(err)
 	}
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer answer.Body.Close()
-	_, err = io.Copy(io.Discard, io.LimitReader(answer.Body, maxPage))
-	return answer.StatusCode, Unreached(err)
+	if _, err := io.Copy(io.Discard, io.LimitReader(answer.Body, maxPage)); err != nil {
+		return Unreached(err)
+	}
+	return Unreached(StatusError(answer))
 }
 
 func (p Page) dial(ctx context.Context) (net.Conn, error) {
@@ -107,8 +89,8 @@ func (in *Instance) ClientURLs() (attempts []Attempt) {
 			attempts = append(attempts, Untried(step, "", "write it as http://HOST/PATH or https://HOST/PATH in "+in.EnvFile()))
 			continue
 		}
-		a := Try("the client's page", u.Scheme+"://"+u.Host+u.EscapedPath(), func(ctx context.Context) error {
-			err := in.GetOK(ctx, address)
+		r := &webRequest{send: func(ctx context.Context) error { return in.get(ctx, address) }}
+		a := r.attempt("the client's page", u.Scheme+"://"+u.Host+u.EscapedPath(), func(err error) error {
 			if StatusOf(err) == http.StatusUnauthorized {
 				return Refused(err)
 			}

@@ -119,3 +119,10 @@ func (c *client) askGateway(ctx context.Context) error {
 	}
 	return nil
 }
+
+// isFull recognizes the answers "too many requests" and "database space exceeded".
+func isFull(err error) bool {
+	const resourceExhausted = "8"
+	r, answered := errors.AsType[refusal](err)
+	return answered && r.code == resourceExhausted
+}

@@ -29,6 +29,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"METRICS_URL"},
 	Probe:     probe,
 	Clients:   clients,
+	Full:      isFull,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 
@@ -51,7 +52,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		return attempts, nil
 	}
 	for host := range strings.SplitSeq(n["bind_address"], ",") {
-		attempts = append(attempts, n.attemptsAt(net.JoinHostPort(driver.Dialable(host), port), login)...)
+		attempts = append(attempts, n.attemptsAt(in, net.JoinHostPort(driver.Dialable(host), port), login)...)
 	}
 	return attempts, nil
 }
@@ -74,7 +75,7 @@ func (n node) dialStranger(ctx context.Context, address string) (net.Conn, error
 }
 
 // attemptsAt marks the stranger's checks as costly, because the server logs a client that leaves before its login.
-func (n node) attemptsAt(address string, login driver.Login) []driver.Attempt {
+func (n node) attemptsAt(in *driver.Instance, address string, login driver.Login) []driver.Attempt {
 	var once sync.Once
 	var greetingErr, tlsErr error
 	result := func(err *error) func(context.Context) error {
@@ -90,9 +91,10 @@ func (n node) attemptsAt(address string, login driver.Login) []driver.Attempt {
 	if login.User == "" {
 		return attempts
 	}
-	return append(attempts, driver.TryLogin("a login with a query", address, func(ctx context.Context) error {
+	read := driver.TryLogin("a login with a query", address, func(ctx context.Context) error {
 		return query(ctx, "tcp", address, login)
-	}))
+	})
+	return append(attempts, read, tryWrite(in, address, login))
 }
 
 // greet reads the server's first packet, and begins TLS on the same connection.
@@ -131,7 +133,7 @@ func readGreeting(r io.Reader) (capabilities uint16, err error) {
 	}
 	const errorPacket, version10 = 0xff, 10
 	if len(packet) > 3 && packet[0] == errorPacket {
-		return 0, fmt.Errorf("the server answers %q", packet[3:])
+		return 0, &mysql.MySQLError{Number: binary.LittleEndian.Uint16(packet[1:]), Message: string(packet[3:])}
 	}
 	const offset = 4 + 8 + 1 // the connection's ID, a part of the challenge, and a filler
 	_, rest, _ := bytes.Cut(packet, []byte{0})
@@ -141,7 +143,8 @@ func readGreeting(r io.Reader) (capabilities uint16, err error) {
 	return binary.LittleEndian.Uint16(rest[offset:]), nil
 }
 
-func query(ctx context.Context, network, address string, login driver.Login) error {
+// asClient logs in, and calls do.
+func asClient(network, address string, login driver.Login, do func(*sql.DB) error) error {
 	config := mysql.NewConfig()
 	config.Net, config.Addr = network, address
 	config.User, config.Passwd, config.DBName = login.User, login.Password, login.Database
@@ -155,7 +158,8 @@ func query(ctx context.Context, network, address string, login driver.Login) err
 	}
 	db := sql.OpenDB(connector)
 	defer db.Close()
-	err = node{}.read(ctx, db, "SELECT 'schemas', COUNT(*) FROM information_schema.SCHEMATA")
+	db.SetMaxOpenConns(1) // a temporary table belongs to its connection
+	err = do(db)
 	answer, answered := errors.AsType[*mysql.MySQLError](err)
 	switch {
 	case !answered:
@@ -164,4 +168,61 @@ func query(ctx context.Context, network, address string, login driver.Login) err
 		return driver.Refused(err)
 	}
 	return driver.Unreached(err) // such as a full server, or a donor that rejects queries
+}
+
+func query(ctx context.Context, network, address string, login driver.Login) error {
+	return asClient(network, address, login, func(db *sql.DB) error {
+		return node{}.read(ctx, db, "SELECT 'schemas', COUNT(*) FROM information_schema.SCHEMATA")
+	})
+}
+
+// writeStatements use a temporary table, which Galera does not replicate, and which ends with the connection.
+var writeStatements = []string{
+	"CREATE TEMPORARY TABLE theseus_check (n INT PRIMARY KEY) ENGINE=InnoDB",
+	"INSERT INTO theseus_check VALUES (1)",
+	"UPDATE theseus_check SET n = 2",
+	"DELETE FROM theseus_check",
+}
+
+// The numbers of MariaDB's errors.
+const (
+	errTooManyConnections = 1040
+	errDatabaseDenied     = 1044
+	errTableDenied        = 1142
+	errUserConnections    = 1203
+	errUserLimit          = 1226
+)
+
+func errorNumber(err error) uint16 {
+	if answer, answered := errors.AsType[*mysql.MySQLError](err); answered {
+		return answer.Number
+	}
+	return 0
+}
+
+// tryWrite returns the check that a node takes a write. Each node of a cluster does.
+func tryWrite(in *driver.Instance, address string, login driver.Login) driver.Attempt {
+	const step = "a write"
+	if login.Database == "" {
+		return driver.Untried(step, address, "add CLIENT_DATABASE=NAME to "+in.EnvFile())
+	}
+	return driver.TryLogin(step, address, func(ctx context.Context) error {
+		return asClient("tcp", address, login, func(db *sql.DB) error {
+			for _, statement := range writeStatements {
+				_, err := db.ExecContext(ctx, statement)
+				if n := errorNumber(err); n == errDatabaseDenied || n == errTableDenied {
+					return driver.Inconclusive(fmt.Errorf("grant %s CREATE TEMPORARY TABLES on %s", login.User, login.Database))
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+}
+
+// isFull recognizes the limits of a server and of an account.
+func isFull(err error) bool {
+	return slices.Contains([]uint16{errTooManyConnections, errUserConnections, errUserLimit}, errorNumber(err))
 }

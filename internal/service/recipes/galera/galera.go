@@ -24,6 +24,7 @@ var Driver = driver.Driver{
 	Adapt:   adapt,
 	Probe:   probe,
 	Clients: clients,
+	Full:    isFull,
 	Cluster: clusterID,
 	Peers:   peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
@@ -24,48 +23,25 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	if err != nil {
 		return nil, err
 	}
-	stats, err := ask(ctx, in, c, "show stat")
+	stats, err := readSettled(ctx, in, c)
 	if err != nil {
 		return nil, fmt.Errorf("ask HAProxy: %w", err)
 	}
-	up := serversUp(stats)
 	attempts := in.ClientURLs()
 	for _, s := range c.sections {
 		if s.takesClients() {
 			back := c.backEndOf(s)
-			servers := chosenServers(ctx, in, back, up[back.name])
+			servers := chosenServers(ctx, in, back, stats.backEnd(back.name).up())
 			for _, a := range c.frontAttempts(in, s, k) {
 				a.Servers = servers
-				attempts = append(attempts, a)
+				attempts = append(attempts, stats.unlessFull(s.name, a))
 			}
 		}
 		if s.kind != "frontend" && len(s.all("server")) > 1 { // a back end with one server often only watches the role of that server
-			attempts = append(attempts, tryBackEnd(s.name, up))
+			attempts = append(attempts, stats.backEnd(s.name).attempts(s)...)
 		}
 	}
 	return attempts, nil
-}
-
-func tryBackEnd(name string, up map[string][]string) driver.Attempt {
-	return driver.Try("HAProxy's check of the servers", name, func(context.Context) error {
-		if len(up[name]) == 0 {
-			return driver.Unreached(errors.New("no server of that back end has passed it"))
-		}
-		return nil
-	}).AsOptional()
-}
-
-// serversUp returns the servers that get clients, by back end. One that has not had its first check does not count.
-func serversUp(stats string) map[string][]string {
-	up := map[string][]string{}
-	for _, row := range parseStats(stats) {
-		const server = "2"
-		usable := strings.HasPrefix(row["status"], "UP") || row["status"] == "no check"
-		if row["type"] == server && usable && !row.unchecked() {
-			up[row["pxname"]] = append(up[row["pxname"]], row["svname"])
-		}
-	}
-	return up
 }
 
 // chosenServers returns IP:PORT of the servers that are up, if a back end has several to choose from.

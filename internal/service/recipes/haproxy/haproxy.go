@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
 )
 
 // Driver is called by the recipe haproxy.
@@ -23,6 +24,7 @@ var Driver = driver.Driver{
 	Starts:  func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "haproxy" },
 	Probe:   probe,
 	Clients: clients,
+	Full:    pgclient.IsFull,
 	Cluster: clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Rank: rank, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,

@@ -14,6 +14,7 @@ import (
 	client "github.com/nats-io/nats.go"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // clients tries the client port. The probe asks only the monitoring port, if there is one.
@@ -129,3 +130,14 @@ func echo(ctx context.Context, c *client.Conn) error {
 	_, err = inbox.NextMsgWithContext(ctx)
 	return err
 }
+
+// isFull recognizes the limits for the connections and subscriptions of a server or an account. A full server sends its error
+// right after the greeting, even if that has asked for TLS.
+func isFull(err error) bool {
+	if plain, is := errors.AsType[tls.RecordHeaderError](err); is {
+		return string(plain.RecordHeader[:]) == "-ERR "
+	}
+	return limitText.MatchString(err.Error())
+}
+
+var limitText = lazyregexp.New(`(?i)maximum (connections|account active connections|subscriptions) exceeded`)

@@ -31,6 +31,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"MONITOR_URL"},
 	Probe:     probe,
 	Clients:   clients,
+	Full:      isFull,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

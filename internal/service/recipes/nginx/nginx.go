@@ -132,6 +132,10 @@ func (s server) ask(ctx context.Context, at site) error {
 		}
 		return conn.Close()
 	}
+	return driver.RepeatIfLimited(ctx, at.get)
+}
+
+func (at site) get(ctx context.Context) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
 	if err != nil {
 		return err
@@ -143,10 +147,10 @@ func (s server) ask(ctx context.Context, at site) error {
 		return err
 	}
 	answer.Body.Close()
-	if _, err := os.Stat(at.drainFile); answer.StatusCode >= 500 && err != nil {
-		return fmt.Errorf("nginx answers %s", answer.Status)
+	if _, err := os.Stat(at.drainFile); err == nil || answer.StatusCode < http.StatusInternalServerError {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("ask nginx: %w", driver.StatusError(answer))
 }
 
 // check has the new program test the configuration, with the options of the unit.

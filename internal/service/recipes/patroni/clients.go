@@ -3,6 +3,7 @@ package patroni
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -28,7 +29,8 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	hosts, port := splitListen(option("PATRONI_POSTGRESQL_LISTEN", "postgresql.listen"))
 	dataDir := in.Path(option("PATRONI_POSTGRESQL_DATA_DIR", "postgresql.data_dir"))
 	attempts := pgclient.Client{Login: in.ClientLogin(superuser), DataDir: dataDir}.Attempts(in, hosts, port)
-	return append(attempts, driver.Try("a balancer's check", c.url, c.answersBalancer)), nil
+	attempts = append(attempts, driver.Try("a balancer's check", c.url, c.answersBalancer))
+	return append(attempts, driver.Try("a balancer's check for the leader", c.url, c.deniesLeading)), nil
 }
 
 // splitListen parses a value such as 127.0.0.1,10.0.0.1:5432.
@@ -58,6 +60,19 @@ func (c client) answersBalancer(ctx context.Context) error {
 	code, _, err := c.send(ctx, http.MethodOptions, c.url+page, nil)
 	if err == nil && code != http.StatusOK {
 		return driver.Unreached(fmt.Errorf("%s answers %d", page, code)) // the roles may be changing
+	}
+	return err
+}
+
+// deniesLeading passes unless a replica answers the page of the leader. A balancer on another host would then send it writes.
+func (c client) deniesLeading(ctx context.Context) error {
+	code, _, err := c.send(ctx, http.MethodOptions, c.url+"/primary", nil)
+	if err != nil || code != http.StatusOK {
+		return err
+	}
+	self, err := get[status](ctx, c, c.url+"/patroni")
+	if err == nil && self.Role == "replica" {
+		return driver.Unreached(errors.New("/primary answers 200 on a replica")) // the roles may be changing
 	}
 	return err
 }

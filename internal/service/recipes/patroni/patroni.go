@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
 	"github.com/theseusd/theseus/internal/service/recipes/postgresql"
 )
 
@@ -28,6 +29,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"URL"},
 	Probe:     probe,
 	Clients:   clients,
+	Full:      pgclient.IsFull,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	CanStop:   canStop,

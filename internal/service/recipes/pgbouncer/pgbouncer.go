@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
@@ -25,6 +26,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"PGHOST"},
 	Probe:     probe,
 	Clients:   clients,
+	Full:      pgclient.IsFull,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.Undrain: undrain,
 	},

@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Client says how the checks present themselves.
@@ -62,7 +63,11 @@ func (c Client) At(address string) []driver.Attempt {
 	if c.DataDir != "" {
 		login.Crash = func() string { return crash }
 	}
-	return append(all, login)
+	all = append(all, login)
+	if c.Proxy {
+		return all
+	}
+	return append(all, driver.TryLogin("a write", address, func(ctx context.Context) error { return c.write(ctx, address) }))
 }
 
 // open returns a connection that has TLS if the server offers it.
@@ -148,11 +153,25 @@ func (c Client) beginLogin(ctx context.Context, address string) error {
 
 // query logs in, and reads a catalog.
 func (c Client) query(ctx context.Context, address string) (crash string, err error) {
+	conn, err := c.logIn(ctx, address)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close(ctx)
+	_, err = conn.Exec(ctx, "select count(*) from pg_catalog.pg_database").ReadAll()
+	if err != nil || c.DataDir == "" {
+		return "", c.explain(err)
+	}
+	return LastCrash(ctx, conn, c.DataDir), nil
+}
+
+// logIn presents the password at most once.
+func (c Client) logIn(ctx context.Context, address string) (*pgconn.PgConn, error) {
 	host, port, _ := net.SplitHostPort(address)
 	settings := url.Values{"host": {host}, "port": {port}, "user": {c.User}, "dbname": {c.Database}, "application_name": {"theseus"}}
 	config, err := pgconn.ParseConfig("postgres:///?" + settings.Encode()) // it reads the PGSSL* keys of the env file
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	config.Password = cmp.Or(c.Password, config.Password)
 	// After an error, pgconn would present the password again: without TLS, and at each address of the name.
@@ -169,16 +188,20 @@ func (c Client) query(ctx context.Context, address string) (crash string, err er
 		return dial(ctx, network, address)
 	}
 	conn, err := pgconn.ConnectConfig(ctx, config)
-	if err != nil {
-		return "", c.explain(err)
-	}
-	defer conn.Close(ctx)
-	_, err = conn.Exec(ctx, "select count(*) from pg_catalog.pg_database").ReadAll()
-	if err != nil || c.DataDir == "" {
-		return "", c.explain(err)
-	}
-	return LastCrash(ctx, conn, c.DataDir), nil
+	return conn, c.explain(err)
 }
+
+// IsFull recognizes the limits for connections and for space. pgbouncer has one code for all of its errors.
+func IsFull(err error) bool {
+	const diskFull, tooManyConnections, limitExceeded = "53100", "53300", "53400"
+	answer, answered := errors.AsType[*pgconn.PgError](err)
+	if !answered {
+		return false
+	}
+	return slices.Contains([]string{diskFull, tooManyConnections, limitExceeded}, answer.Code) || poolerLimit.MatchString(answer.Message)
+}
+
+var poolerLimit = lazyregexp.New(`no more connections allowed|client connections exceeded|query_wait_timeout|too many (clients|connections)`)
 
 // wrongPassword also reads the message, because pgbouncer has one code for all errors, and PostgreSQL has none for LDAP or PAM.
 func wrongPassword(e *pgconn.PgError) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
 )
 
 // listener returns the socket directory or address, and the port, from a running server's postmaster.pid.
@@ -61,6 +62,8 @@ func connect(ctx context.Context, in *driver.Instance) (session, error) {
 		return s, nil
 	case errors.As(err, &refusal) && refusal.Code == cannotConnectNow:
 		err = driver.Syncing(err)
+	case pgclient.IsFull(err):
+		return s, fmt.Errorf("ask PostgreSQL: %w", err)
 	case errors.As(err, &refusal) && !strings.HasPrefix(refusal.Code, "57"): // starting or stopping
 		return s, in.Using(fmt.Errorf("%w: allow a superuser's login in pg_hba.conf, or set PGUSER and PGPASSWORD in %s", err, in.EnvFile()), "PGHOST", "PGPORT", "PGUSER", "PGPASSWORD")
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
 )
 
 // Driver is called by the recipe postgresql.
@@ -27,6 +28,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"PGHOST"},
 	Probe:     probe,
 	Clients:   clients,
+	Full:      pgclient.IsFull,
 	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.SafeToStop: safeToStop, manifest.Rank: rank,

@@ -10,6 +10,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // clients tries each listener for AMQP. The probe reads the greeting of one, and prefers one without TLS.
@@ -80,20 +81,45 @@ func (l listener) openChannel(ctx context.Context, login driver.Login) error {
 	plain := &amqp.PlainAuth{Username: login.User, Password: login.Password}
 	session, err := amqp.Open(conn, amqp.Config{SASL: []amqp.Authentication{plain}, Vhost: cmp.Or(login.Database, "/"), Locale: "en_US"})
 	switch {
-	case errors.Is(err, amqp.ErrCredentials) && ctx.Err() == nil:
+	case errors.Is(err, amqp.ErrCredentials) && ctx.Err() == nil, answerOf(err).Code == amqp.AccessRefused:
 		return driver.Refused(err)
 	case errors.Is(err, amqp.ErrVhost):
 		return driver.Unreached(errors.New("the user may not use the virtual host: set CLIENT_DATABASE"))
 	case err != nil:
-		return err
+		return explain(err)
 	}
 	defer session.Close()
 	channel, err := session.Channel()
 	if err != nil {
-		return err
+		return explain(err)
 	}
-	return channel.Qos(1, 0, false)
+	return explain(channel.Qos(1, 0, false))
 }
+
+// answerOf returns the error that the node has sent, or the zero one.
+func answerOf(err error) amqp.Error {
+	if answer, is := errors.AsType[*amqp.Error](err); is && answer.Server {
+		return *answer
+	}
+	return amqp.Error{}
+}
+
+// explain marks an error that the node has sent. A person may have caused it, as by taking a permission away.
+func explain(err error) error {
+	if answerOf(err).Server {
+		return driver.Unreached(err)
+	}
+	return err
+}
+
+// isFull recognizes the limits for the connections and channels of a node, a virtual host and a user. They share their code with
+// the refusal of a virtual host.
+func isFull(err error) bool {
+	answer := answerOf(err)
+	return answer.Code == amqp.NotAllowed && limitText.MatchString(answer.Reason)
+}
+
+var limitText = lazyregexp.New(`limit \(\d+\) is reached|has reached the maximum allowed`)
 
 func (l listener) dial(ctx context.Context) (io.ReadWriteCloser, error) {
 	conn, err := driver.Dial(ctx, l.address)

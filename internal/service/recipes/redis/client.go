@@ -196,6 +196,9 @@ func hasCode(err error, code string) bool {
 
 // explain adds the remedy and the settings to the error of a first request.
 func (k kind) explain(in *driver.Instance, err error) error {
+	if isFull(err) {
+		return fmt.Errorf("ask %s: %w", k.title, err)
+	}
 	if isRefusal(err) {
 		return in.Using(fmt.Errorf("ask %s: %w: set %s and %s in %s to an administrator's login", k.title, err, k.user, k.password, in.EnvFile()), k.user, k.password)
 	}

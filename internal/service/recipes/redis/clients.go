@@ -96,3 +96,8 @@ func (c *client) try(ctx context.Context, r request) error {
 	}
 	return err
 }
+
+// isFull recognizes the answers of a server at maxclients, and at maxmemory.
+func isFull(err error) bool {
+	return hasCode(err, "ERR max number of clients") || hasCode(err, "OOM")
+}

@@ -17,6 +17,7 @@ var SentinelDriver = driver.Driver{
 	Adapt:   sentinelKind.adapt,
 	Probe:   probeSentinel,
 	Clients: sentinelClients,
+	Full:    isFull,
 	Cluster: sentinelClusterID,
 	Peers:   sentinelPeerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

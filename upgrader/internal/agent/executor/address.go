@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
@@ -32,6 +33,18 @@ func (o *Outage) heldAddresses(ctx context.Context, s host.Service) (int, error)
 	}
 	ranks, err := o.Monitor.Ranks(ctx, []host.Service{s})
 	return ranks[s.Name], err
+}
+
+// compareAfterMove waits for the own tests that had passed on other hosts, if one of them has taken the virtual addresses.
+func (o *Outage) compareAfterMove(ctx context.Context, service string, tested []string) error {
+	err := o.awaitPeerTests(ctx, tested...)
+	if !step.IsFailure(err) {
+		return err
+	}
+	if o.awaitsUndo(o.Self.ID, service) || o.awaitsUndo(o.Self.ID, hostrun.OwnTest) { // the other hosts may have the same build
+		return o.warn(ctx, service+" is undone although "+err.Error())
+	}
+	return o.excuse(ctx, service, fmt.Errorf("clients were served until another host took the virtual address, but then %w", err))
 }
 
 // takeAddressesBack is handBack for a balancer.

@@ -28,8 +28,8 @@ func (o *Outage) path() *journal.Path {
 	return &o.Journal.Path
 }
 
-// recordPath tries the path to this host's leader of a service, and saves the checks that pass.
-func (o *Outage) recordPath(ctx context.Context, service string) error {
+// recordPath tries the path to this host's leader of a service, and saves the checks that pass. tested is Path.Tested.
+func (o *Outage) recordPath(ctx context.Context, service string, tested []string) error {
 	services, err := o.Host.Services(ctx)
 	if err != nil {
 		return err
@@ -51,10 +51,10 @@ func (o *Outage) recordPath(ctx context.Context, service string) error {
 		}
 	}
 	hops = append(hops, o.balancerHops(ctx)...)
-	if len(hops) == 0 {
+	if len(hops)+len(tested) == 0 {
 		return nil
 	}
-	*o.path() = journal.Path{Service: service, Hops: hops}
+	*o.path() = journal.Path{Service: service, Hops: hops, Tested: tested}
 	return o.Save()
 }
 
@@ -102,8 +102,8 @@ func (o *Outage) hasAddress(server, from string) bool {
 }
 
 // deafPeers returns the other hosts of a service on which the saved path fails already. If that is all of them, the outage fails
-// without a hand-over, unless one may serve once it leads.
-func (o *Outage) deafPeers(ctx context.Context, service string, healthy bool) (avoid map[string]bool, err error) {
+// without a hand-over, unless one may serve once it leads. failing are the hosts whose own test fails, which are avoided too.
+func (o *Outage) deafPeers(ctx context.Context, service string, healthy bool, failing []string) (avoid map[string]bool, err error) {
 	peers := o.ClusterOf(service)
 	delete(peers, o.Self.ID)
 	faults := local.AskAll(peers, func(id string) (hopFault, bool) {
@@ -125,7 +125,13 @@ func (o *Outage) deafPeers(ctx context.Context, service string, healthy bool) (a
 			certain = append(certain, faults[id].String())
 		}
 	}
+	withFailing := maps.Clone(avoid)
+	for _, id := range failing {
+		withFailing[id] = true
+	}
 	switch {
+	case len(withFailing) < len(peers):
+		return withFailing, ctx.Err()
 	case len(avoid) < len(peers):
 		return avoid, ctx.Err()
 	case len(certain) < len(peers), !healthy:
@@ -147,18 +153,28 @@ func (o *Outage) comparePath(ctx context.Context, s host.Service) error {
 	if err != nil {
 		return err
 	}
-	for _, hop := range p.Hops {
-		err := o.awaitHop(ctx, hop, leader)
-		if step.IsFailure(err) {
-			why := fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
-			return o.breakPath(ctx, journal.Path{Service: s.Name, Broken: why})
-		}
-		if err != nil {
-			return err
-		}
+	err = o.awaitPath(ctx, leader)
+	if step.IsFailure(err) {
+		why := fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
+		return o.breakPath(ctx, journal.Path{Service: s.Name, Broken: why})
+	}
+	if err != nil {
+		return err
 	}
 	*p = journal.Path{}
 	return o.Save()
+}
+
+func (o *Outage) awaitPath(ctx context.Context, leader string) error {
+	for _, hop := range o.path().Hops {
+		if err := o.awaitHop(ctx, hop, leader); err != nil {
+			return err
+		}
+	}
+	if slices.Contains(o.path().Tested, leader) {
+		return o.awaitPeerTests(ctx, leader)
+	}
+	return nil
 }
 
 func (o *Outage) awaitHop(ctx context.Context, hop journal.Hop, leader string) error {

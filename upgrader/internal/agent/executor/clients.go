@@ -103,6 +103,16 @@ func (l clientLosses) culprits() (services []string, certain bool) {
 	return services, true
 }
 
+// full returns the services that say that they are full or limited. That may also explain the losses of the proxies before them.
+func (l clientLosses) full() (services []string) {
+	for _, service := range slices.Sorted(maps.Keys(l)) {
+		if len(l[service].Full()) > 0 {
+			services = append(services, service)
+		}
+	}
+	return services
+}
+
 func (t *Turn) lostClients(ctx context.Context, services []string, blame ...clientcheck.Result) (clientLosses, error) {
 	losses := clientLosses{}
 	for _, service := range services {
@@ -127,7 +137,7 @@ func (t *Turn) awaitClients(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var culprits []string
+	var culprits, full []string
 	var certain, late bool
 	compare := func() (final bool, err error) {
 		losses, err := t.lostClients(ctx, services)
@@ -136,6 +146,10 @@ func (t *Turn) awaitClients(ctx context.Context) error {
 		}
 		services = slices.Sorted(maps.Keys(losses))
 		culprits, certain = losses.culprits()
+		full = losses.full()
+		if !certain && len(full) > 0 {
+			return false, step.Failure(full[0] + ": " + losses[full[0]].Full().String())
+		}
 		return certain && late, step.Failure(culprits[0] + ": " + monitor.DescribeLost(losses[culprits[0]]))
 	}
 	failure := t.Await(ctx, min(limit, t.clientWait()), "its clients to be served", compare)
@@ -145,6 +159,10 @@ func (t *Turn) awaitClients(ctx context.Context) error {
 	}
 	if !step.IsFailure(failure) {
 		return failure
+	}
+	if !certain && len(full) > 0 {
+		t.Journal.Full = local.AppendMissing(t.Journal.Full, full...)
+		return fullFailure(failure)
 	}
 	t.Journal.Ill = local.AppendMissing(t.Journal.Ill, culprits...)
 	if _, err := t.lostClients(ctx, culprits, clientcheck.Failures...); err != nil {

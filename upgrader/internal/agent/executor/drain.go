@@ -66,8 +66,15 @@ func (o *Outage) drainOrReturn(ctx context.Context, s host.Service) error {
 	if err != nil {
 		return err
 	}
+	if held == 0 {
+		return o.drain(ctx, s)
+	}
+	tested, _ := o.peerTests(ctx, s.Name)
 	err = o.drain(ctx, s)
-	if held > 0 && step.IsFailure(err) && ctx.Err() == nil {
+	if err == nil {
+		err = o.compareAfterMove(ctx, s.Name, tested)
+	}
+	if step.IsFailure(err) && ctx.Err() == nil {
 		return o.breakPath(ctx, journal.Path{Service: s.Name, Broken: err.Error(), Addresses: held})
 	}
 	return err

@@ -76,10 +76,11 @@ func (o *Outage) HandOverService(ctx context.Context, service string) error {
 	if !own.Leader {
 		return o.comparePath(ctx, s) // a crash may have followed the hand-over
 	}
-	if err := o.recordPath(ctx, service); err != nil {
+	tested, failing := o.peerTests(ctx, service)
+	if err := o.recordPath(ctx, service, tested); err != nil {
 		return err
 	}
-	avoid, err := o.deafPeers(ctx, service, own.Healthy)
+	avoid, err := o.deafPeers(ctx, service, own.Healthy, failing)
 	if err != nil {
 		return err
 	}

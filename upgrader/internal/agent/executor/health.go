@@ -47,6 +47,10 @@ func (t *Turn) AwaitHealthy(ctx context.Context, others bool) (o Observation, er
 
 // describe puts the words for a service's or a host's turn before the failure of an observation. A service's undo adds its own log.
 func (t *Turn) describe(ctx context.Context, o Observation, ofService, ofHost string, err error) error {
+	if o.Full {
+		t.Journal.Full = local.AppendMissing(t.Journal.Full, o.Service)
+		return fullFailure(err)
+	}
 	if t.only != nil {
 		return fmt.Errorf("%s%w", ofService, err)
 	}
@@ -55,7 +59,7 @@ func (t *Turn) describe(ctx context.Context, o Observation, ofService, ofHost st
 }
 
 // probation waits until the services are healthy, and then for the run's probation time, in which they must stay
-// healthy and not restart. It begins again if the host starts to shut down.
+// healthy and not restart. It begins again if the host starts to shut down, or a service is full.
 func (t *Turn) probation(ctx context.Context, others bool) error {
 	const relapse = "became unhealthy during its probation: "
 	first, err := t.AwaitHealthy(ctx, others)
@@ -76,7 +80,7 @@ func (t *Turn) probation(ctx context.Context, others bool) error {
 				return step.Failure(name + " was restarted during its probation")
 			}
 		}
-		if o.Starting {
+		if o.Starting || o.Full {
 			return t.probation(ctx, others)
 		}
 		if err != nil {

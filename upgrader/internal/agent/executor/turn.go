@@ -65,10 +65,16 @@ func (t *Turn) withdraw(ctx context.Context) error {
 	if err := t.expectClients(ctx); err != nil {
 		return err
 	}
+	if err := t.expectOwnTest(ctx); err != nil {
+		return err
+	}
 	if err := t.job.Admit(ctx, out); err != nil {
 		return t.GiveBack(err)
 	}
 	if err := t.CheckAndTakeOut(ctx, out); err != nil {
+		return err
+	}
+	if err := t.expectOwnTestDrained(ctx); err != nil {
 		return err
 	}
 	return step.Ending{To: model.StepLeaving}
@@ -136,6 +142,9 @@ func (t *Turn) BringBack(ctx context.Context, others bool) error {
 	if err := t.awaitClients(ctx); err != nil {
 		return err
 	}
+	if err := t.awaitOwnTest(ctx, false); err != nil {
+		return err
+	}
 	if err := t.job.Approve(ctx, false); err != nil {
 		return err
 	}
@@ -143,6 +152,9 @@ func (t *Turn) BringBack(ctx context.Context, others bool) error {
 		return step.Blameless(err)
 	}
 	if err := t.awaitClients(ctx); err != nil { // a drain hides some faults
+		return err
+	}
+	if err := t.awaitOwnTest(ctx, true); err != nil {
 		return err
 	}
 	return t.job.Approve(ctx, true)

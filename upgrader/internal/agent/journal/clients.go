@@ -14,6 +14,8 @@ type Clients struct {
 	Lost clientcheck.List `json:"lost,omitempty"`
 	// Worked holds the checks that have passed at any time, and that the recipe still lists.
 	Worked clientcheck.List `json:"worked,omitempty"`
+	// Varying holds the presumed checks that have failed outside a run, and so do not count.
+	Varying clientcheck.List `json:"varying,omitempty"`
 }
 
 // ClientsBefore holds the checks that had passed before the turn in one run.
@@ -44,6 +46,8 @@ func (d Dir) ReadClients(service string) (Clients, error) {
 type Path struct {
 	Service string `json:"service,omitempty"`
 	Hops    []Hop  `json:"hops,omitempty"`
+	// Tested holds the IDs of the other hosts of the service whose own test had passed.
+	Tested []string `json:"tested,omitempty"`
 	// Broken describes the step that has failed on the other host. The outage then hands nothing over again.
 	Broken string `json:"broken,omitempty"`
 	// Addresses is the number of virtual addresses that a balancer had before its failed drain.

@@ -53,6 +53,8 @@ type Host struct {
 	Undo    *Undo  `json:"undo,omitempty"`
 	// Ill names the services, units and other parts of the host that have had a fault in the turn or its undo.
 	Ill []string `json:"ill,omitempty"`
+	// Full names the services that have failed the turn because they were full, or limited their clients.
+	Full []string `json:"full,omitempty"`
 	// Down names the services that were unhealthy before the turn. Only a run that is an undo has it.
 	Down []string `json:"down,omitempty"`
 	// Deferred names the services that cannot be healthy before other hosts have had their turns. The turn does not start,

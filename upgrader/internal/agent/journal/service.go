@@ -19,6 +19,8 @@ type Service struct {
 	// Neighbours are the other services of the host that were healthy before the stop.
 	Neighbours []string `json:"neighbours,omitempty"`
 	Path       Path     `json:"path,omitzero"`
+	// OwnTest says when the healthy command of host.yaml has passed before the stop.
+	OwnTest OwnTestStage `json:"own-test,omitempty"`
 	// Failure is why the turn has reached one of the failed stages. It is then never resumed.
 	Failure string `json:"failure,omitempty"`
 }

@@ -18,6 +18,9 @@ import (
 // pathClientFaults asks a member for the descriptions of such checks, by service.
 const pathClientFaults = "/service/client-faults"
 
+// OwnTestKey stands among them for the host's own test. No service can have that name.
+const OwnTestKey = ""
+
 const (
 	// reviewPolls is how long a passed check is trusted, in units of Config.Poll.
 	reviewPolls = 60
@@ -58,7 +61,8 @@ func (mon *Monitor) listChecks(ctx context.Context, s host.Service, j *journal.C
 	if r := in.clients.review; r.listed && r.files == mon.settingOf(in).files {
 		return nil
 	}
-	_, err := mon.runAll(ctx, s, j, j.Worked.Where(func(c clientcheck.Check) bool { return c.Costly })...)
+	report, err := mon.runAll(ctx, s, j, j.Worked.Where(func(c clientcheck.Check) bool { return c.Costly })...)
+	noteVarying(j, report.Checks)
 	return err
 }
 
@@ -119,7 +123,7 @@ func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[str
 		return nil, nil
 	}
 	ctx = context.WithoutCancel(ctx) // a refused password must be remembered; the checks have their own limit
-	healthy := map[string]bool{}
+	healthy := map[string]bool{OwnTestKey: true}
 	all, _ := mon.Instances()
 	for _, in := range all {
 		if in.Healthy {
@@ -127,6 +131,10 @@ func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[str
 		}
 	}
 	return local.AskAll(healthy, func(service string) (string, bool) {
+		if service == OwnTestKey {
+			failure := mon.ReviewOwnTest(ctx)
+			return failure, failure != ""
+		}
 		failed, err := mon.reviewClients(ctx, service)
 		if err != nil {
 			return uncheckedClients(err), true

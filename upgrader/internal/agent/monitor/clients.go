@@ -26,6 +26,7 @@ type clients struct {
 	failures   map[string]failure
 	notes      notes
 	review     review
+	round      round
 }
 
 // withClients calls do with the record of a recipe's service, and stores its changes. Other services have no checks.
@@ -71,15 +72,20 @@ func (mon *Monitor) ExpectClients(ctx context.Context, service, run string) (b B
 }
 
 func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clients, run string) (b Blindness, err error) {
+	mon.instance(s.Name).clients.round = round{}
 	passed, last, err := mon.passing(ctx, s, j)
 	if err != nil {
 		return b, err
 	}
+	noteVarying(j, last.Checks)
+	passed = passed.Without(j.Varying)
+	turnedAway := j.Worked.Where(last.Checks.Full().Has) // a moment of load must not take them out of the run
 	p, err := mon.Ledger().Look()
 	if err != nil {
 		return b, err
 	}
-	next := journal.ClientsBefore{Run: run, Checks: passed.Union(j.Lost), Crashes: journal.Crashes{Last: lastCrash(passed)}}
+	next := journal.ClientsBefore{Run: run, Crashes: journal.Crashes{Last: lastCrash(passed)}}
+	next.Checks = passed.Union(j.Lost).Union(turnedAway)
 	var kept []journal.ClientsBefore
 	for i, old := range j.Before {
 		switch {
@@ -96,11 +102,17 @@ func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clien
 	return b, nil
 }
 
+// noteVarying records the presumed checks that fail although no update is known to have broken them.
+func noteVarying(j *journal.Clients, checks clientcheck.List) {
+	failed := checks.With(clientcheck.Failures...).Where(func(c clientcheck.Check) bool { return c.Presumed })
+	j.Varying = j.Varying.Union(failed.Without(j.Lost))
+}
+
 // passing returns the checks that pass in one of two tries. A single slow answer must not take a check out of a whole run.
 func (mon *Monitor) passing(ctx context.Context, s host.Service, j *journal.Clients) (
 	passed clientcheck.List, last clientcheck.Report, err error) {
 	for range 2 {
-		last, err = mon.runAll(ctx, s, j)
+		last, err = mon.runAll(ctx, s, j, passed...)
 		passed = passed.Union(last.Checks.With(clientcheck.Passed))
 		failed := last.Checks.With(clientcheck.Failed, clientcheck.Unreached).Where(func(c clientcheck.Check) bool { return !c.Optional })
 		if err != nil || last.Unknown == "" && len(failed) == 0 {
@@ -145,10 +157,11 @@ func (mon *Monitor) LostClients(ctx context.Context, service string, q Compariso
 			i = len(j.Before) - 1
 		}
 		before := &j.Before[i]
-		checks, err := mon.repeat(ctx, s, before.Checks.Where(func(c clientcheck.Check) bool { return !q.Repeated || !c.Costly }))
+		expected := before.Checks.Where(func(c clientcheck.Check) bool { return !q.Repeated || !c.Costly })
+		checks, err := mon.continueRound(ctx, s, q, expected)
 		noteCrash(&before.Crashes, checks, q.Repeated)
 		lost = Losses{checks.With(clientcheck.Failures...), before.Crashes}
-		j.Lost = j.Lost.Union(checks.With(q.Blame...))
+		j.Lost = j.Lost.Union(checks.With(q.Blame...).Without(checks.Full()))
 		return err
 	})
 	return lost, err
@@ -222,6 +235,9 @@ func DescribeLost(lost clientcheck.List) string {
 
 // lostRemedy says what root can do about checks that no update has broken.
 func lostRemedy(service string, lost clientcheck.List) string {
+	if len(lost.Full()) == len(lost) {
+		return "raise that limit, or wait until the load has passed"
+	}
 	if len(lost.With(clientcheck.Refused)) > 0 {
 		return fmt.Sprintf("if you have changed the password, correct it in %s/%s.env; after another repair, touch that file",
 			records.EnvDir, service)
@@ -242,6 +258,7 @@ func (mon *Monitor) addLostClients(ctx context.Context, answer *Answer, q Compar
 	}
 	if len(lost.Checks) > 0 {
 		answer.LostClients = DescribeLost(lost.Checks) + "; " + lostRemedy(answer.Service, lost.Checks)
+		answer.TurnsAway = len(lost.Checks.Full()) > 0
 		answer.Reading, err = mon.Probe(ctx, answer.Service)
 	}
 	if q.Repeated {

@@ -1,9 +1,13 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/theseusd/theseus/model"
 )
 
 // A probe starts several processes, and is most of what Theseus costs an idle host. So a healthy instance is probed
@@ -16,6 +20,30 @@ const (
 // idle reports whether an instance may go without probes. The caller holds mon.mu.
 func (mon *Monitor) idle(in *instance) bool {
 	return in.state.Healthy && !in.watching && !in.expired() && time.Since(in.noticed) >= alertPolls*mon.Poll
+}
+
+// closeWatchPolls is the first part of a bake, in units of Config.Poll. Probes and client checks write to the services' logs, so
+// after it they run a tenth as often.
+const closeWatchPolls = 3600
+
+// WatchesClosely reports whether a bake is in its first part. since is when this process first saw it, because the bake's own clock
+// stands while it waits for an approval or a window.
+func (mon *Monitor) WatchesClosely(b *model.Bake, since time.Time) bool {
+	return max(b.Passed, time.Since(since)) < closeWatchPolls*mon.Poll
+}
+
+// bakesClosely reports whether this host is in the first part of a bake, in which the leader watches its reports. Only poll calls it.
+func (mon *Monitor) bakesClosely(runs []*model.Upgrade) (closely bool) {
+	bakes := map[string]time.Time{}
+	for _, up := range runs {
+		if up.Bake != nil && up.Phase == model.PhaseRolling && slices.Contains(up.Options.First, mon.Self.ID) {
+			since := cmp.Or(mon.bakes[up.RunID()], time.Now())
+			bakes[up.RunID()] = since
+			closely = closely || mon.WatchesClosely(up.Bake, since)
+		}
+	}
+	mon.bakes = bakes
+	return closely
 }
 
 // skipsPoll reports whether the services need not be listed now, because all are idle and their files are unchanged.

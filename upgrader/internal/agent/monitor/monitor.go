@@ -30,6 +30,9 @@ type Monitor struct {
 	// Used by poll only: the last result of Stamp, and the time of the last listing.
 	stamp  string
 	polled time.Time
+	bakes  map[string]time.Time // by run, when this process first saw the host bake
+
+	ownTest ownTest
 
 	mu        sync.Mutex // guards the fields below
 	listed    bool       // true once the field instances holds every adopted service
@@ -43,6 +46,7 @@ func New(c *local.Config) *Monitor {
 	local.Handle(c.Cluster, pathClients, mon.answerClients)
 	local.Handle(c.Cluster, pathClientNotes, mon.answerClientNotes)
 	local.Handle(c.Cluster, pathClientFaults, mon.answerClientFaults)
+	local.Handle(c.Cluster, pathOwnTest, mon.answerOwnTest)
 	c.Cluster.Handle(pathList, mon.answerList)
 	return mon
 }
@@ -152,6 +156,7 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 		p, _ := mon.Ledger().Look() // the probes go on without records
 		runs = p.Runs()
 	}
+	watched := mon.bakesClosely(runs)
 	mon.mu.Lock()
 	defer mon.mu.Unlock()
 	changed := !mon.listed
@@ -169,10 +174,10 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 		in := mon.instances[s.Name]
 		every := RestPolls * mon.Poll
 		in.onTrial = ""
+		if watched {
+			in.noticed = time.Now()
+		}
 		for _, up := range runs {
-			if up.Bake != nil && up.Phase == model.PhaseRolling && slices.Contains(up.Options.First, mon.Self.ID) {
-				in.noticed = time.Now() // the leader watches this host's reports
-			}
 			if kind.Of(up).HasPasses && up.Runs > 0 && !up.Completed && up.Options.Selects(mon.Self.ID) {
 				every = mon.Poll
 				in.onTrial = cmp.Or(in.onTrial, mon.onTrial(up, s.Name))

@@ -42,6 +42,7 @@ type Reading struct {
 	Unit          string `json:"unit,omitempty"`            // likewise
 	Recovering    bool   `json:"recovering,omitempty"`      // it has died only once lately, and systemd restarts it
 	Syncing       bool   `json:"syncing,omitempty"`         // it copies or loads its data, or changes its role
+	Full          bool   `json:"full,omitempty"`            // it has turned the probe away, because it is full or limits its clients
 }
 
 // Check returns a failure unless the instance is healthy and runs image.
@@ -135,6 +136,7 @@ func (mon *Monitor) judge(began time.Time, s host.Service, got host.Probe, unser
 		r.Healthy, r.Crashed, r.Serves, r.Reason = false, true, got.Healthy, crash
 	} else {
 		r.Starting = h.starting(now, got, s.Timeout)
+		r.Full = got.Full && !got.Down
 	}
 	unproven := r.Healthy && got.Unproven+r.Defect != ""
 	newlyIll := !r.Healthy && h.well && !r.Crashed

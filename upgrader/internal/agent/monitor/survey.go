@@ -37,6 +37,8 @@ type Question struct {
 	Log bool `json:"log,omitempty"`
 	// Clients, if it has a Run, also repeats the client checks of a healthy instance.
 	Clients Comparison `json:"clients,omitzero"`
+	// OwnTest also repeats the host's own test for the run of Clients.
+	OwnTest bool `json:"own-test,omitempty"`
 	// Within, unless it is 0, is a timeout for the commands, so that the response can name the one that
 	// hangs.
 	Within time.Duration `json:"within,omitempty"`
@@ -52,6 +54,10 @@ type Answer struct {
 	Place  host.Place `json:"place,omitzero"`
 	// LostClients describes the failed checks of Question.Clients. The instance stays healthy unless they are its fault.
 	LostClients string `json:"lost-clients,omitempty"`
+	// TurnsAway is set if the instance has answered one of those checks that it is full, or limits its clients.
+	TurnsAway bool `json:"turns-away,omitempty"`
+	// LostOwnTest is the failure of Question.OwnTest.
+	LostOwnTest string `json:"lost-own-test,omitempty"`
 }
 
 func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err error) {
@@ -70,6 +76,11 @@ func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err
 	}
 	if q.Clients.Run != "" && answer.Healthy {
 		if err := mon.addLostClients(ctx, &answer, q.Clients); err != nil {
+			return answer, err
+		}
+	}
+	if q.OwnTest && answer.Healthy && !answer.TurnsAway {
+		if answer.LostOwnTest, err = mon.lastingLostOwnTest(ctx, q.Clients.Run); err != nil {
 			return answer, err
 		}
 	}

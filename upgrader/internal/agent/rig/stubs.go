@@ -126,6 +126,7 @@ func (s stubSystem) Check(context.Context, model.HostRun) ([]model.Finding, erro
 func (stubSystem) Condition(context.Context) (condition.Condition, error) {
 	return condition.Condition{}, nil
 }
+func (stubSystem) OwnTest(context.Context) (host.OwnTest, error) { return host.OwnTest{}, nil }
 func (s stubSystem) Start(_ context.Context, service string) (host.Result, error) {
 	return s.r.Call("start " + service)
 }

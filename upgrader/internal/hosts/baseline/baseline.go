@@ -118,6 +118,7 @@ type Comparison struct {
 	Settling         int      // the number of faults that are of this kind
 	Shared           bool     // one fault is an address on several hosts, which a takeover causes for a moment
 	RestartedMovers  []string // the units that move addresses, and were started since the baseline
+	OwnTest          bool     // the healthy command of host.yaml is among the faults
 }
 
 // Compare compares the host as it is now with b.
@@ -148,6 +149,7 @@ func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err err
 				v.ByRequest++
 			}
 			v.Final = v.Final || !now.Booting && (loss.Kind == condition.Stopped || loss.Kind == condition.Broken)
+			v.OwnTest = v.OwnTest || loss.Kind == condition.Unhealthy
 			if loss.Kind == condition.Settling {
 				v.Settling++
 			}

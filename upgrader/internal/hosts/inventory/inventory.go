@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -83,6 +85,9 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 	if q.Quick {
 		s.Installed, s.Fixes, s.Builds = nil, nil, nil
 	}
+	if !q.Quick && !q.Known {
+		s.Warnings = w.withOwnTest(ctx, s.Warnings)
+	}
 	instances, _ := w.monitor.Instances()
 	for _, in := range instances {
 		if in.Leader {
@@ -96,6 +101,16 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 		s.Leads = append(s.Leads, staging.Product)
 	}
 	return s, nil
+}
+
+// withOwnTest adds the failure of the host's own test, unless the faults of its last turn name it already.
+func (w *Watcher) withOwnTest(ctx context.Context, warnings []string) []string {
+	failure := w.monitor.ReviewOwnTest(ctx)
+	named := slices.ContainsFunc(warnings, func(warning string) bool { return strings.Contains(warning, failure) })
+	if failure == "" || named {
+		return warnings
+	}
+	return append(slices.Clip(warnings), failure)
 }
 
 // refreshStatus asks the host for its state, and keeps the answer for the metrics.

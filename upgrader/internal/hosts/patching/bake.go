@@ -26,13 +26,17 @@ import (
 const (
 	bakePolls    = 2  // between two looks at their reports
 	verdictPolls = 10 // for which a fault must last
+	// lateAskPolls is between two rounds of probes and client checks, after the first hour.
+	lateAskPolls = 15 * inventory.StatusPolls
 )
 
 // bakeWatch is the leader's memory of the watch.
 type bakeWatch struct {
 	*Agent
 	task    *executor.Task
+	began   time.Time
 	checked time.Time
+	asked   time.Time            // when the last check has found the instances well, by their probes and client checks
 	consent consent              // at that time
 	waiting time.Time            // since when a first host is not known to be well; zero if all are
 	faulty  map[string]time.Time // by member, the start of its present fault
@@ -41,7 +45,7 @@ type bakeWatch struct {
 // watchFirst runs on the leader while the first hosts of a run bake. It stops the clock while one of them is not known to be well.
 // It ends when one has a lasting fault, or when the others may follow.
 func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
-	w := bakeWatch{Agent: a, task: t, faulty: map[string]time.Time{}}
+	w := bakeWatch{Agent: a, task: t, began: time.Now(), faulty: map[string]time.Time{}}
 	var archive sync.WaitGroup
 	defer archive.Wait()
 	watching, stop := context.WithCancel(ctx)
@@ -64,8 +68,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 			continue
 		}
 		w.consent = present
-		found := a.checkFirstHosts(ctx, p)
-		w.checked = time.Now()
+		found := w.check(ctx, p, ends)
 		t.Outcome = w.failure(ctx, p, found)
 		if t.Outcome.Op != "" || ctx.Err() != nil {
 			break
@@ -87,6 +90,23 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// check judges the first hosts. Probes and client checks write to the services' logs, so late in a bake most checks leave them out.
+// The last one does not, nor one that follows a fault.
+func (w *bakeWatch) check(ctx context.Context, p ledger.Picture, ends bool) []firstHost {
+	last := ends && w.waiting.IsZero()
+	overdue := time.Since(w.asked) >= lateAskPolls*w.Poll
+	askServices := last || overdue || reportsFault(p) || w.monitor.WatchesClosely(p.Upgrade.Bake, w.began)
+	found := w.checkFirstHosts(ctx, p, askServices)
+	w.checked = time.Now()
+	switch {
+	case slices.ContainsFunc(found, func(h firstHost) bool { return h.Cause != "" }):
+		w.asked = time.Time{}
+	case askServices:
+		w.asked = w.checked
+	}
+	return found
 }
 
 // creditEarlier shortens the bake by the time that its updates have behind them.

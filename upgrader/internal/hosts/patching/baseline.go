@@ -180,6 +180,8 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 	switch {
 	case step.Retryable(err):
 		return nil, err
+	case len(v.Faults) == 1 && v.OwnTest:
+		return nil, fmt.Errorf("the host is worse off than before its turn: %w", err)
 	case len(v.Faults) > 0:
 		return nil, fmt.Errorf("the host is worse off than before its turn: %w; %s", err, baseline.LossRemedy)
 	case len(v.Warnings) > 0:

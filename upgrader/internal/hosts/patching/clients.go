@@ -41,8 +41,8 @@ func (a *Agent) verifyServices(ctx context.Context, up *model.Upgrade) error {
 	return err
 }
 
-// unservedSincePatch returns the services that have stopped serving since a patch, so that its undo begins with them. As in a bake,
-// only an instance's own failure makes it unhealthy. A dry run changes nothing.
+// unservedSincePatch returns the services that have stopped serving since a patch, and hostrun.OwnTest if that is lost, so that the
+// undo begins with them. As in a bake, only an instance's own failure makes it unhealthy. A dry run changes nothing.
 func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dryRun bool) ([]string, error) {
 	if order.UndoOf == "" { // only the undo of a run accepts unhealthy hosts by itself
 		return nil, nil
@@ -51,7 +51,15 @@ func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dry
 	if !dryRun {
 		q.Blame = []clientcheck.Result{clientcheck.Failed}
 	}
-	return a.compareClients(ctx, q)
+	unserved, err := a.compareClients(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	failure, err := a.monitor.LostOwnTest(ctx, order.UndoOf)
+	if failure != "" {
+		unserved = append(unserved, hostrun.OwnTest)
+	}
+	return unserved, err
 }
 
 // illBeforeUndo returns the unhealthy services of an undo's hosts, by member. The reports lack a loss of clients that no check has met yet.

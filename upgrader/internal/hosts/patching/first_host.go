@@ -3,6 +3,7 @@ package patching
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -27,19 +28,26 @@ type firstHost struct {
 	faulty  blameQuestion
 	crashes []string
 	syncing bool // one of its instances is being rebuilt, or changes its role
+	full    bool // one of its instances says that it is full, or limits its clients
 }
 
-// checkFirstHosts returns the states of the first hosts, in the order of their rows.
-func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture) []firstHost {
+// checkFirstHosts returns the states of the first hosts, in the order of their rows. Unless askServices is set, it takes the
+// instances for healthy.
+func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture, askServices bool) []firstHost {
 	rows := dispatch.FirstHosts(p.Upgrade)
 	found := make([]firstHost, len(rows))
 	var wg sync.WaitGroup
 	for i, row := range rows {
-		wg.Go(func() { found[i] = a.checkFirstHost(ctx, p, row.ID) })
+		wg.Go(func() { found[i] = a.checkFirstHost(ctx, p, row.ID, askServices) })
 	}
 	wg.Wait()
+	anyFull := slices.ContainsFunc(found, func(h firstHost) bool { return h.full })
 	for i, h := range found {
-		if h.Cause == model.BakeFault && len(h.faulty.Units) == 0 && lacksPeer(p, h, found) {
+		if h.Cause != model.BakeFault || len(h.faulty.Units) > 0 {
+			continue
+		}
+		turnedAway := anyFull && len(h.faulty.Services) == 0 // a host's own test may lead to the full server
+		if turnedAway || lacksPeer(p, h, found) {
 			found[i].Cause = model.BakeDisturbed
 		}
 	}
@@ -60,7 +68,7 @@ func lacksPeer(p ledger.Picture, h firstHost, all []firstHost) bool {
 	return false
 }
 
-func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string) (h firstHost) {
+func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string, askServices bool) (h firstHost) {
 	because := func(cause model.BakeCause, why string) firstHost {
 		h.Member, h.Cause, h.Why = id, cause, why
 		return h
@@ -80,11 +88,20 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 	h.faulty.Units = health.Units
 	h.faulty.Services = health.Services
 	var lostClients string // for a cause that may lie elsewhere
-	for _, in := range p.Members[id].Services {
+	var full string
+	var instances []model.Instance
+	if askServices || health.Faults != "" { // a full server may explain a fault
+		instances = p.Members[id].Services
+	}
+	for _, in := range instances {
 		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.Question{Service: in.Service, Clients: monitor.AfterTurn(p.Upgrade.ID)})
 		switch {
 		case err != nil:
 			return because(model.BakeSilent, fmt.Sprint(in.Service, " could not be probed: ", peer.Silence(err)))
+		case answer.Full:
+			full = in.Service + " is full, or limits its clients: " + answer.Reason
+		case answer.Healthy && answer.TurnsAway:
+			full = in.Service + ": " + answer.LostClients
 		case answer.Healthy && answer.LostClients != "":
 			lostClients = in.Service + ": " + answer.LostClients
 		case answer.Healthy:
@@ -101,12 +118,15 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 			h.faulty.Services = local.AppendMissing(h.faulty.Services, in.Service)
 		}
 	}
+	h.full = full != ""
 	switch {
 	case health.Stopped != "": // other units may need the stopped one
 		h.Unit = health.ToStart
 		return because(model.BakeStopped, health.Stopped)
 	case health.Unsure != "":
 		return because(model.BakeDisturbed, health.Unsure)
+	case h.full && len(h.faulty.Units)+len(h.faulty.Services) == 0:
+		return because(model.BakeDisturbed, full)
 	case health.Faults != "" && estate.Disturbed(id):
 		return because(model.BakeDisturbed, health.Faults)
 	case health.Faults != "":

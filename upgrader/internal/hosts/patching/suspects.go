@@ -128,6 +128,8 @@ func (t *turn) verdict(ctx context.Context) journal.Verdict {
 		return judgeFaults(links, nil, changed)
 	case (t.heldUp || t.Journal.Path.Broken != "") && len(t.Journal.Ill) == 0:
 		return journal.Verdict{Blame: model.Blame{Why: "the other hosts could not spare this one"}, ByHand: true}
+	case len(t.Journal.Full) > 0 && len(t.Journal.Ill) == 0:
+		return journal.Verdict{Blame: model.Blame{Why: natural.List(t.Journal.Full, 3) + " was full, or limited its clients"}, ByHand: true}
 	case t.stoppedByHand(ctx):
 		return journal.Verdict{Blame: model.Blame{Why: "a person has stopped " + natural.List(t.Journal.Ill, 3)}, ByHand: true}
 	}
@@ -164,13 +166,20 @@ func (t *turn) noteIll(ctx context.Context) error {
 	for _, service := range t.needs.Services {
 		r := all[service]
 		mayRecover := r.Starting && !r.Hopeless()
-		if !r.Healthy && !mayRecover {
+		if !r.Healthy && !mayRecover && !r.Full {
 			t.Journal.Ill = local.AppendMissing(t.Journal.Ill, service)
 		}
 	}
 	v, err := t.losses(ctx)
 	t.Journal.Ill = local.AppendMissing(t.Journal.Ill, v.Units...)
-	if len(v.Faults) > len(v.Units) {
+	explained := len(v.Units)
+	if v.OwnTest && len(t.Journal.Ill) == 0 { // a full server turns that test away too
+		if err := t.NoteFull(ctx); step.Retryable(err) {
+			return err
+		}
+		explained += min(len(t.Journal.Full), 1)
+	}
+	if len(v.Faults) > explained {
 		t.Journal.Ill = local.AppendMissing(t.Journal.Ill, "the host")
 	}
 	if step.Retryable(err) {
