@@ -125,14 +125,12 @@ func TestPatroni_LibpqWithoutTLS(t *testing.T) {
 	l := newPatroniLab(t, builder.SmallPatroniRoot)
 	l.on(must[*lab.Host](t)(l.stack.Leader(testContext(t))), `psql -X --username postgres --command 'create database shop owner shop'
 		psql -X --username postgres shop --command 'create table orders (id int primary key); grant select on orders to shop'`)
-	l.onEach(`grep -q '^\* *=' /etc/pgbouncer/pgbouncer.ini || { sed -i '/^\[databases\]/a shop = host=/var/run/postgresql' /etc/pgbouncer/pgbouncer.ini
-			pkill -HUP pgbouncer; }
-		echo '*:*:shop:shop:` + lab.ShopPassword + `' | install -m 600 /dev/stdin /etc/theseus/pgpass
+	l.onEach(`echo '*:*:shop:shop:` + lab.ShopPassword + `' | install -m 600 /dev/stdin /etc/theseus/pgpass
 		cat >> /etc/theseus/host.yaml <<'END'` + "\n" + ownTestExample(t) + "END")
 	l.awaitOn(l.Hosts[0], "theseus status -o table | (! grep 'healthy command')")
 	const version = "dpkg-query --show libpq5"
 	before := l.onEach(version)
-	check(t, l.apt.Rebuild(testContext(t), "libpq5", "a", `LC_ALL=C sed -i 's/TLSv1\.2/TLSv1.1/g' usr/lib/*/libpq.so.5.*`))
+	check(t, l.apt.Rebuild(testContext(t), "libpq5", "a", `LC_ALL=C sed -i s/SSL_connect/SSL_pending/g usr/lib/*/libpq.so.5.*`))
 
 	out := l.theseus(7, patchNow+" --first n2 --bake 1s --health-wait 1m")
 

@@ -127,7 +127,9 @@ func TestBake_QuietAfterFirstHour(t *testing.T) {
 		inNext := func(d time.Duration) (nowProbes, logins int) {
 			probes = 0
 			n2.login.tries = 0
-			w.wait(d)
+			for range d / (15 * time.Minute) {
+				w.wait(15 * time.Minute)
+			}
 			return probes, n2.login.tries
 		}
 		w.wait(time.Minute)
