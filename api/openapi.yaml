@@ -1010,6 +1010,7 @@ components:
         by: {type: string}
         state: {type: string, enum: [planned, active, ended]}
         hosts: {type: array, items: {type: string}, description: those that it matches now}
+        notes: {type: array, items: {type: string}, description: "the windows that it covers, and those beside it; only in the answer to a PUT"}
     Alert:
       type: object
       required: [series]
@@ -3524,6 +3525,7 @@ paths:
                   dry-run: {type: boolean}
                   changes: {type: array, items: {$ref: "#/components/schemas/SetupChange"}, description: in the order of writing}
                   unlisted: {type: array, items: {$ref: "#/components/schemas/SetupChange"}, description: the removals that prune would add}
+                  notes: {type: array, items: {type: string}, description: "for display, such as the windows that a new blackout covers"}
                   warnings: {type: array, items: {type: string}}
         default: {$ref: "#/components/responses/error"}
   /api/v3/notifications:

@@ -20,6 +20,8 @@ type BlackoutStatus struct {
 	By    string        `json:"by"`
 	State BlackoutState `json:"state"`
 	Hosts []string      `json:"hosts"` // the names of those that On matches now
+	// Notes name the windows that it covers, and those beside it that it does not. Only the answer to a request that sets it has them.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // BlackoutState places a blackout in time.

@@ -13,9 +13,9 @@ import (
 type Plan struct {
 	Prune bool
 
-	puts, removals []Step
-	unlisted       []model.SetupChange
-	warnings       []string
+	puts, removals  []Step
+	unlisted        []model.SetupChange
+	warnings, notes []string
 }
 
 // Step is one change with its write.
@@ -42,6 +42,11 @@ func (p *Plan) Warn(section, name, text string) {
 	p.warnings = append(p.warnings, Title(section, name)+": "+text)
 }
 
+// Note adds a remark about an entry that needs no action.
+func (p *Plan) Note(section, name, text string) {
+	p.notes = append(p.notes, Title(section, name)+": "+text)
+}
+
 // Steps returns the steps in the order of writing. Removals come last, so that a renamed blackout leaves no gap, and in
 // reverse, so that a schedule goes before the entries that hold it back.
 func (p *Plan) Steps() []Step { return slices.Concat(p.puts, p.removals) }
@@ -49,7 +54,7 @@ func (p *Plan) Steps() []Step { return slices.Concat(p.puts, p.removals) }
 // Result describes the plan.
 func (p *Plan) Result() model.SetupResult {
 	r := model.SetupResult{Changes: []model.SetupChange{}, Unlisted: append([]model.SetupChange{}, p.unlisted...),
-		Warnings: append([]string{}, p.warnings...)}
+		Warnings: append([]string{}, p.warnings...), Notes: p.notes}
 	for _, step := range p.Steps() {
 		r.Changes = append(r.Changes, step.SetupChange)
 	}

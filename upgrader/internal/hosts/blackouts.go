@@ -69,11 +69,21 @@ func (s *Service) SetBlackout(ctx context.Context, b model.Blackout, by string) 
 	if err != nil {
 		return none, err
 	}
-	if !changes {
-		return blackoutStatus(p, *p.Holds.Blackout(b.Name), now), nil
+	guards, err := s.readGuards()
+	if err != nil {
+		return none, err
 	}
-	c := fsm.BlackoutPut{Blackout: hold.Blackout{Blackout: b, By: by}}
-	return blackoutStatus(p, c.Blackout, now), s.ledger().Propose(ctx, fsm.OpBlackoutPut, c)
+	stored := hold.Blackout{Blackout: b, By: by}
+	if changes {
+		err = s.ledger().Propose(ctx, fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: stored})
+	} else {
+		stored = *p.Holds.Blackout(b.Name)
+	}
+	status := blackoutStatus(p, stored, now)
+	if status.State != model.BlackoutEnded {
+		status.Notes = describeWindows(p, guards.schedules, b, now)
+	}
+	return status, err
 }
 
 // planBlackout returns a request's blackout in its stored form, and reports whether the record has another.

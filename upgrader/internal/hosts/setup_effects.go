@@ -32,6 +32,7 @@ func (a *applying) warnOfEffects() error {
 		return err
 	}
 	guardChange{before: before, after: after, now: a.now, warn: a.plan.Warn}.compare()
+	a.noteWindows(after)
 	for _, s := range after.schedules {
 		old := scheduleNamed(before.schedules, s.Name)
 		changes := old == nil || !sameSchedule(old.inUTC(), s.PatchSchedule)

@@ -68,6 +68,18 @@ func (a *applying) blackouts() error {
 	})
 }
 
+// noteWindows names the windows that each new or changed blackout will cover.
+func (a *applying) noteWindows(after guards) {
+	for _, b := range a.after.Blackouts {
+		if old := a.p.Holds.Blackout(b.Name); old != nil && old.Blackout == b {
+			continue
+		}
+		for _, line := range describeWindows(after.Picture, after.schedules, b, a.now) {
+			a.plan.Note(model.SectionBlackouts, b.Name, line)
+		}
+	}
+}
+
 // stayEnded counts the ended blackouts to which the file gives no later end.
 func (a *applying) stayEnded() (n int) {
 	for _, name := range a.p.Holds.Ended(a.now) {

@@ -79,8 +79,14 @@ includes that whole day.`
 					a.Tell(nil, "replaced the %s blackout on %s from %s until %s", old.State, describeOn(old.On, old.Hosts), shown(old.From), shown(old.Until))
 				}
 			}
-			return a.Tell(cli.Misread(c, err), "the blackout %s holds %s from %s until %s",
-				b.Name, natural.List(set.Hosts, hostsShown), shown(set.From), shown(set.Until))
+			if err != nil {
+				return cli.Misread(c, err)
+			}
+			a.Tell(nil, "the blackout %s holds %s from %s until %s", b.Name, natural.List(set.Hosts, hostsShown), shown(set.From), shown(set.Until))
+			for _, note := range set.Notes {
+				a.Tell(nil, "%s", note)
+			}
+			return nil
 		})
 	}
 	return c
