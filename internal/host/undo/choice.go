@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/apt"
-	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
 )
 
@@ -22,8 +20,8 @@ type Choice struct {
 	Round host.Round `json:"round,omitzero"`
 }
 
-// read returns the way back from the chosen installations, and dpkg's database. That is nil if there is nothing to compare it with.
-func (choice Choice) read(ctx context.Context, c system.Config) (k Kept, now entries, err error) {
+// read returns the way back from the chosen installations, and the host's packages. That is nil if there is nothing to compare it with.
+func (choice Choice) read(ctx context.Context, c system.Config) (k Kept, now database, err error) {
 	all, patch, err := choice.installations()
 	first := slices.IndexFunc(all, func(k Kept) bool { return k.belongsTo(patch) })
 	if err != nil || first < 0 {
@@ -34,10 +32,7 @@ func (choice Choice) read(ctx context.Context, c system.Config) (k Kept, now ent
 	}
 	k = all[first]
 	k.Choice = choice
-	if c.PackageManager == "dnf" || !disk.Exists(apt.DpkgStatus) {
-		return k, nil, nil
-	}
-	if now, err = readDatabase(ctx); err != nil {
+	if now, err = openDatabase(ctx, c); err != nil || now == nil {
 		return k, nil, err
 	}
 	kept := slices.DeleteFunc(slices.Clone(all), func(k Kept) bool { return !k.belongsTo(patch) || k.Copied.IsZero() })
@@ -83,13 +78,8 @@ func (choice Choice) installations() (all []Kept, patch string, err error) {
 }
 
 // merged returns the packages of a patch, each with the version from before its first installation that is still in effect.
-func merged(all []Kept, patch string, now entries) []keptPackage {
-	versions := map[string]string{} // as they were after k
-	for name, e := range now {
-		if e.Present() {
-			versions[name] = e.Version
-		}
-	}
+func merged(all []Kept, patch string, now database) []keptPackage {
+	versions := now.versions() // as they were after k
 	own := map[string]keptPackage{}
 	changedBy := map[string]string{} // the patch of the next change that is in effect
 	for _, k := range all {
@@ -125,10 +115,10 @@ func merged(all []Kept, patch string, now entries) []keptPackage {
 }
 
 // limitToRound drops the packages that could go back, and are not a part of the chosen round.
-func (k *Kept) limitToRound(now entries) {
+func (k *Kept) limitToRound(ctx context.Context, now database) error {
 	r := k.Choice.Round
 	if r.IsZero() {
-		return
+		return nil
 	}
 	var needed, optional, stay []string
 	for _, one := range k.going() {
@@ -142,42 +132,55 @@ func (k *Kept) limitToRound(now entries) {
 			optional = append(optional, one.Name)
 		}
 	}
-	going := k.goingWithout(now, k.mostThatCanStay(now, stay, optional, needed))
+	stay, err := k.mostThatCanStay(ctx, now, stay, optional, needed)
+	if err != nil {
+		return err
+	}
+	going, err := k.goingWithout(ctx, now, stay)
+	if err != nil {
+		return err
+	}
 	k.Packages = slices.DeleteFunc(k.Packages, func(one keptPackage) bool { return one.Stays == "" && !going[one.Name] })
+	return nil
 }
 
 // mostThatCanStay adds those of optional to stay that keep none of needed from going back.
-func (k Kept) mostThatCanStay(now entries, stay, optional, needed []string) []string {
+func (k Kept) mostThatCanStay(ctx context.Context, now database, stay, optional, needed []string) ([]string, error) {
 	all := slices.Concat(stay, optional)
-	going := k.goingWithout(now, all)
+	going, err := k.goingWithout(ctx, now, all)
 	switch {
+	case err != nil:
+		return nil, err
 	case !slices.ContainsFunc(needed, func(name string) bool { return !going[name] }):
-		return all
+		return all, nil
 	case len(optional) <= 1:
-		return stay
+		return stay, nil
 	}
 	half := len(optional) / 2
-	stay = k.mostThatCanStay(now, stay, optional[:half], needed)
-	return k.mostThatCanStay(now, stay, optional[half:], needed)
+	if stay, err = k.mostThatCanStay(ctx, now, stay, optional[:half], needed); err != nil {
+		return nil, err
+	}
+	return k.mostThatCanStay(ctx, now, stay, optional[half:], needed)
 }
 
 // goingWithout returns the packages that can go back if some others stay.
-func (k Kept) goingWithout(now entries, stay []string) map[string]bool {
+func (k Kept) goingWithout(ctx context.Context, now database, stay []string) (map[string]bool, error) {
 	k.Packages = slices.Clone(k.Packages)
 	for _, one := range k.going() {
 		if slices.Contains(stay, one.Name) {
 			one.Stays = "not in this round"
 		}
 	}
-	k.markTied(now)
+	if err := now.tie(ctx, k); err != nil {
+		return nil, err
+	}
 	going := map[string]bool{}
 	for _, one := range k.going() {
 		going[one.Name] = true
 	}
-	return going
+	return going, nil
 }
 
-// wantedBy reports whether one of some packages depends on a package, or recommends it.
 func (all entries) wantedBy(packages []string, name string) bool {
 	return slices.ContainsFunc(packages, func(other string) bool {
 		relations := all[other].Depends + "," + all[other].Field("Recommends")

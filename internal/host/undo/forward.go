@@ -21,10 +21,9 @@ import (
 
 func (k Kept) goesForward() bool { return len(k.Choice.Round.Forward) > 0 }
 
-// resolveForward returns the updates of the chosen packages and of their sources, with those that they need.
-func resolveForward(ctx context.Context, p pkgmgr.Patch, k Kept, now entries) (changes []model.PackageChange, err error) {
+func (all entries) prepareForward(ctx context.Context, p pkgmgr.Patch, k Kept) (changes []model.PackageChange, err error) {
 	k.Packages = slices.DeleteFunc(k.Packages, func(one keptPackage) bool {
-		e := now[one.Name]
+		e := all[one.Name]
 		return one.Stays != "" || e.Is("hold") || e.Present() && e.Version != one.From
 	})
 	debs := map[string]string{}
@@ -33,7 +32,7 @@ func resolveForward(ctx context.Context, p pkgmgr.Patch, k Kept, now entries) (c
 		if file := one.newDeb(); file != "" {
 			debs[one.Name] = file
 		}
-		if slices.ContainsFunc(k.Choice.Round.Forward, func(name string) bool { return now.source(name) == now.source(one.Name) }) {
+		if slices.ContainsFunc(k.Choice.Round.Forward, func(name string) bool { return all.source(name) == all.source(one.Name) }) {
 			wanted = append(wanted, one.PackageChange)
 		}
 	}

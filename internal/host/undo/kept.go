@@ -196,18 +196,19 @@ func (k Kept) markTied(patched entries) {
 
 // narrow reduces k to the packages that differ from their old state, and marks those that can no longer go back. It
 // returns the changes that it has dropped.
-func (k *Kept) narrow(c system.Config, now entries) (old []model.PackageChange) {
+func (k *Kept) narrow(ctx context.Context, c system.Config, now database) (old []model.PackageChange, err error) {
+	versions := now.versions()
 	var changed []keptPackage
 	for _, one := range k.Packages {
-		switch e := now[one.Name]; {
-		case system.IsNew(one.PackageChange) && !e.Present(), e.Version == one.From && now.finished(one.Name):
+		switch version := versions[one.Name]; {
+		case system.IsNew(one.PackageChange) && version == "", version == one.From && now.finished(one.Name):
 			old = append(old, one.PackageChange)
 			continue
 		case one.Stays != "":
-		case !e.Present() || e.Version != one.To && e.Version != one.From:
+		case version != one.From && !versions.Has(one.PackageChange):
 			one.Stays = "changed again since the patch"
-		case e.Is("hold"):
-			one.Stays = "held; `apt-mark unhold` allows the undo"
+		case now.whyHeld(one) != "":
+			one.Stays = now.whyHeld(one)
 		case one.File != "" && !disk.Exists(one.Dir.file(one.File)):
 			one.Stays = "the old deb is no longer in " + one.Dir.file("")
 		}
@@ -215,8 +216,7 @@ func (k *Kept) narrow(c system.Config, now entries) (old []model.PackageChange) 
 	}
 	k.Packages = changed
 	k.markExtensions(c, now)
-	k.markTied(now)
-	return old
+	return old, now.tie(ctx, *k)
 }
 
 // Status describes the way back from the host's last patch.
@@ -227,7 +227,9 @@ func Status(ctx context.Context, c system.Config) (s model.UndoStatus, err error
 	}
 	s.Patched = k.Begun.UTC().Format(time.RFC3339)
 	if now != nil {
-		s.Reverted = k.narrow(c, now)
+		if s.Reverted, err = k.narrow(ctx, c, now); err != nil {
+			return s, err
+		}
 	}
 	s.Stays = k.Stays()
 	for _, one := range k.going() {
@@ -240,7 +242,6 @@ func Status(ctx context.Context, c system.Config) (s model.UndoStatus, err error
 	return s, nil
 }
 
-// finished reports whether a package is installed and configured.
 func (all entries) finished(name string) bool {
 	return all[name].Is("installed", "triggers-pending", "triggers-awaited")
 }

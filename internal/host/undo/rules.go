@@ -66,7 +66,7 @@ func isNewRelease(one model.PackageChange) bool {
 
 // markExtensions makes the new releases of a database's extensions stay, unless they are suspects. No probe shows that a
 // database refers to a library that is gone. The extensions that are built with a server follow its series.
-func (k Kept) markExtensions(c system.Config, now entries) {
+func (k Kept) markExtensions(c system.Config, now database) {
 	servers := map[string]bool{}
 	for _, one := range k.Packages {
 		if recipes.OfPackage(one.Name) != "" {
@@ -78,8 +78,7 @@ func (k Kept) markExtensions(c system.Config, now entries) {
 		if allowed || servers[now.source(one.Name)] || !isNewRelease(one.PackageChange) || !now.finished(one.Name) {
 			continue
 		}
-		files, _ := now[one.Name].Files() // a package without a list was never unpacked
-		if slices.ContainsFunc(files, func(f repack.File) bool { return system.IsExtension(f.Path) }) {
+		if slices.ContainsFunc(now.files(one.Name), func(f repack.File) bool { return system.IsExtension(f.Path) }) {
 			one.Stays = "a database may already use this release of its extension; if none does, list it under undo-any-series in host.yaml"
 		}
 	}

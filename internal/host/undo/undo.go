@@ -44,8 +44,8 @@ func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
 	if err != nil {
 		return nil, nil, err
 	}
-	if k.goesForward() {
-		changes, err = resolveForward(ctx, p, k, now)
+	if now != nil && k.goesForward() {
+		changes, err = now.prepareForward(ctx, p, k)
 		return changes, nil, err
 	}
 	for _, s := range k.Stays() {
@@ -53,27 +53,23 @@ func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
 	}
 	changes = k.reversed()
 	if len(changes) > 0 {
-		if err := offerOld(ctx, p, c, k); err != nil {
-			return nil, nil, err
-		}
-		if err := simulateUndo(ctx, p, changes); err != nil {
-			return nil, nil, err
-		}
-		if err := writeUndoScript(p, k, now); err != nil {
+		if err := now.prepare(ctx, p, c, k); err != nil {
 			return nil, nil, err
 		}
 	}
 	return changes, leftOut, writeJSON(p.File(pkgmgr.UndoRecord), k)
 }
 
-func planUndo(ctx context.Context, c system.Config, choice Choice) (Kept, entries, error) {
+func planUndo(ctx context.Context, c system.Config, choice Choice) (Kept, database, error) {
 	k, now, err := choice.read(ctx, c)
 	if err != nil || now == nil || k.goesForward() {
 		return k, now, err
 	}
-	k.narrow(c, now)
-	k.limitToRound(now)
-	return k, now, nil
+	if _, err := k.narrow(ctx, c, now); err != nil {
+		return k, now, err
+	}
+	err = k.limitToRound(ctx, now)
+	return k, now, err
 }
 
 func (k Kept) reversed() (changes []model.PackageChange) {
@@ -145,8 +141,8 @@ func undoArgs(p pkgmgr.Patch, changes []model.PackageChange) []string {
 	return args
 }
 
-// simulateUndo fails if apt cannot make the changes, or would remove a package that the patch has not added.
-func simulateUndo(ctx context.Context, p pkgmgr.Patch, changes []model.PackageChange) error {
+// simulate fails if apt cannot make the changes, or would remove a package that the patch has not added.
+func (entries) simulate(ctx context.Context, p pkgmgr.Patch, changes []model.PackageChange) error {
 	const remedy = "the old debs are in " + KeptDir + ", for a repair by hand"
 	t, err := apt.Simulate(ctx, undoArgs(p, changes))
 	if err != nil {
@@ -167,14 +163,15 @@ func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []mod
 	if err != nil {
 		return err
 	}
-	k, _, err := planUndo(ctx, c, own.Choice)
+	k, now, err := planUndo(ctx, c, own.Choice)
 	if err != nil {
 		return err
 	}
-	if !k.goesForward() && !slices.Equal(k.reversed(), changes) {
+	differs := !k.goesForward() && !slices.Equal(k.reversed(), changes)
+	if now == nil || differs {
 		return errors.New("packages were changed or held after the undo had started: nothing was reinstalled on this host; start the undo again")
 	}
-	return simulateUndo(ctx, p, changes)
+	return now.simulate(ctx, p, changes)
 }
 
 // CheckStillKept refuses an undo, even an interrupted one, once root or a later patch has removed its way back.

@@ -23,7 +23,7 @@ const retireFunction = `retire() {
 
 // unitLines returns the shell lines to run before and after the downgrade. They stop the units that the patch has added,
 // and enable those of the old packages that it has disabled. The old maintainer scripts know of neither.
-func unitLines(p pkgmgr.Patch, k Kept, now entries) (before, after string, err error) {
+func unitLines(p pkgmgr.Patch, k Kept, now database) (before, after string, err error) {
 	modes, err := oldModes(p)
 	var old []string
 	for _, one := range k.updates() {
@@ -42,8 +42,7 @@ func unitLines(p pkgmgr.Patch, k Kept, now entries) (before, after string, err e
 		for link := range strings.FieldsSeq(disk.ReadText(one.Dir.file(keptBegun))) {
 			known = append(known, filepath.Base(link))
 		}
-		files, _ := now[one.Name].Files() // a package without a list was never unpacked
-		for _, f := range files {
+		for _, f := range now.files(one.Name) {
 			name := filepath.Base(f.Path)
 			info, err := os.Lstat(f.Place)
 			isUnit := err == nil && info.Mode().IsRegular() && unitFile.MatchString(f.Path) // a link is an alias of another unit
