@@ -192,8 +192,9 @@ func (a *API) SetReady(d Deps) {
 	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
 	a.hosts.patching = d.Patching
 	a.hosts.updates = d.Updates
+	a.hosts.guards = d.Guards
 	a.guards = d.Guards
-	a.steering = steeringRoutes{d.Steering}
+	a.steering = steeringRoutes{d.Steering, d.Guards}
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}

@@ -1,15 +1,20 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/model"
 )
 
 // guards knows the settings that keep updates from hosts: first hosts, approvals, blackouts, alerts and withheld versions.
 type guards interface {
 	WatchGuards() (lost func() ([]string, error), err error)
+	// These two say in one line what a bake relies on.
+	ScheduleReliance(ctx context.Context, schedule model.PatchSchedule) (string, error)
+	RunReliance(ctx context.Context, run string) (string, error)
 }
 
 // guarded adds the field warnings to the answer of a write that takes hosts or versions out from under a guard.

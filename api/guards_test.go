@@ -1,12 +1,27 @@
 package api
 
 import (
+	"context"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/model"
 )
 
 func (h *fakeHosts) WatchGuards() (func() ([]string, error), error) {
 	return func() ([]string, error) { return h.lost, nil }, nil
+}
+
+func (*fakeHosts) ScheduleReliance(context.Context, model.PatchSchedule) (string, error) {
+	return "probes", nil
+}
+func (*fakeHosts) RunReliance(context.Context, string) (string, error) { return "probes", nil }
+
+func TestGuards_Reliance(t *testing.T) {
+	m := readyMember(t)
+	m.says(t, "PUT", "/api/v3/hosts/schedule", `{"window":"02:00-05:00"}`, 200, `"relies-on":"probes"`)
+	m.says(t, "GET", "/api/v3/runs/r/approval", "", 200, `"relies-on":"probes"`)
+	m.says(t, "POST", "/api/v3/runs/r/approval", `{"digest":"d"}`, 200, `"relies-on":"probes"`)
 }
 
 func TestGuards_InEveryAnswer(t *testing.T) {

@@ -51,6 +51,7 @@ type hostRoutes struct {
 	withholder withholder
 	patching   patchStatus
 	updates    updateLister
+	guards     guards
 	self       string // this member's ID
 	page       runPage
 }
@@ -237,6 +238,10 @@ func (a *hostRoutes) setSchedule(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	status, err := a.estate.NamedSchedule(schedule.Name)
+	if err != nil {
+		return 0, nil, err
+	}
+	status.ReliesOn, err = a.guards.ScheduleReliance(r.Context(), schedule)
 	return http.StatusOK, status, err
 }
 

@@ -1052,6 +1052,8 @@ components:
         run: {type: string}
         required: {type: boolean, description: otherwise an approval can only waive the bake}
         digest: {type: string, description: of the sources and versions}
+        relies-on: {type: string, description: "what the bake relies on, and what it lacks; for display"}
+        reboots: {type: array, items: {type: string}, description: "the hosts whose turn has a reboot, for whatever reason"}
         updates:
           type: array
           items:
@@ -1066,6 +1068,18 @@ components:
               security: {type: boolean}
               hosts: {type: array, items: {type: string}, description: they lack it}
               approved-by: {type: string}
+              bake:
+                type: string
+                enum: [baked, baking, unproven, untried]
+                description: whether the first hosts have run it; the worst among its hosts. Release 1.6 sends neither this nor the fields below
+              from: {type: array, items: {type: string}, description: the versions that it replaces; absent for a new package}
+              cves: {type: array, items: {type: string}, description: those that the update names}
+              cves-unknown: {type: string, description: why cves may be incomplete}
+              restarts: {type: array, items: {type: string}, description: services and other units}
+              reboot: {type: boolean}
+              restarts-unknown: {type: boolean, description: a host has not said what the update restarts}
+              superseded: {type: string, enum: ["yes", "no", unknown], description: "by a later version, as of the hosts' last refresh"}
+              superseded-by: {type: string}
     RetentionStatus:
       type: object
       required: [days, mib, bytes]
@@ -1147,6 +1161,14 @@ components:
         wait: {$ref: "#/components/schemas/PatchWait"}
         repaired: {type: boolean, description: "the host has failed, and is healthy again"}
         unserved: {type: array, items: {type: string}, description: "in an undo, the services that have lost a client check since the patch"}
+        restarts:
+          type: object
+          description: the planned restarts by source package, for a host that follows first hosts
+          additionalProperties:
+            type: object
+            properties:
+              units: {type: array, items: {type: string}}
+              reboot: {type: boolean}
         downloads: {type: string, description: the id of a missed run whose downloads a catch-up installs}
         approvals:
           type: array
@@ -1267,6 +1289,7 @@ components:
             since: {type: string, format: date-time}
             next: {type: string, format: date-time, description: "the next attempt, which starts nothing while waits is set"}
             waits: {type: string, description: the run that must end before the next patch}
+            relies-on: {type: string, description: "in the answer to a PUT, what the bake relies on and what it lacks; for display"}
             last:
               type: object
               description: the result in the last opening of the window
@@ -3525,7 +3548,7 @@ paths:
                   dry-run: {type: boolean}
                   changes: {type: array, items: {$ref: "#/components/schemas/SetupChange"}, description: in the order of writing}
                   unlisted: {type: array, items: {$ref: "#/components/schemas/SetupChange"}, description: the removals that prune would add}
-                  notes: {type: array, items: {type: string}, description: "for display, such as the windows that a new blackout covers"}
+                  notes: {type: array, items: {type: string}, description: "for display, such as the windows that a new blackout covers, or what a bake relies on"}
                   warnings: {type: array, items: {type: string}}
         default: {$ref: "#/components/responses/error"}
   /api/v3/notifications:

@@ -38,6 +38,11 @@ func (*singleRun) WatchGuards() (func() ([]string, error), error) {
 	return func() ([]string, error) { return nil, nil }, nil
 }
 
+func (*singleRun) ScheduleReliance(context.Context, model.PatchSchedule) (string, error) {
+	return "", nil
+}
+func (*singleRun) RunReliance(context.Context, string) (string, error) { return "", nil }
+
 func (s *singleRun) ListOn(ctx context.Context, selector string, _ bool) ([]model.Host, error) {
 	if selector != "" {
 		return nil, errSingleRun

@@ -24,7 +24,10 @@ type steering interface {
 	Approve(ctx context.Context, run string, q model.ApprovalRequest, by string) (model.ApprovalList, error)
 }
 
-type steeringRoutes struct{ steering }
+type steeringRoutes struct {
+	steering
+	guards guards
+}
 
 func (a *API) routeSteering() {
 	const blackouts, alerts, approval = rest.Root + "/blackouts", rest.Root + "/alerts", rest.Root + "/runs/{id}/approval"
@@ -105,6 +108,10 @@ func (s *steeringRoutes) testAlerts(_ http.Header, r *http.Request) (int, any, e
 
 func (s *steeringRoutes) approvalList(_ http.Header, r *http.Request) (int, any, error) {
 	list, err := s.ApprovalList(r.PathValue("id"))
+	if err != nil {
+		return 0, nil, err
+	}
+	list.ReliesOn, err = s.guards.RunReliance(r.Context(), r.PathValue("id"))
 	return http.StatusOK, list, err
 }
 
@@ -113,6 +120,11 @@ func (s *steeringRoutes) approve(_ http.Header, r *http.Request) (int, any, erro
 	if err := rest.ReadStrict(r, &q); err != nil {
 		return 0, nil, err
 	}
+	reliesOn, err := s.guards.RunReliance(r.Context(), r.PathValue("id")) // the run may end soon after its approval
+	if err != nil {
+		return 0, nil, err
+	}
 	list, err := s.Approve(r.Context(), r.PathValue("id"), q, rest.User(r))
+	list.ReliesOn = reliesOn
 	return http.StatusOK, list, err
 }

@@ -60,6 +60,11 @@ func (l weekLab) confirms(button string, marks ...string) {
 	check(l.t, l.page.Confirm(button))
 }
 
+func (l weekLab) savesSchedule() {
+	l.t.Helper()
+	check(l.t, l.page.ConfirmWarned("Save the schedule", "The bake relies on"))
+}
+
 func (l weekLab) sees(picture string, texts ...string) {
 	l.t.Helper()
 	shows(l.t, l.page, texts...)
@@ -89,7 +94,8 @@ func (l weekLab) approve() {
 	shows(l.t, l.page, "quiet")
 	l.publishAll("1.1.0")
 	l.opens("Add a schedule", "name", "weekly", "window", weeklyWindow(3), "first", "env=staging", "bake", "3 days", "probation", "1s")
-	l.confirms("Save the schedule", "A person approves")
+	check(l.t, l.page.Mark("A person approves"))
+	l.savesSchedule()
 	l.opens("Set a blackout", "name", "fair", "from", dayIn(12), "until", dayIn(16), "on", "env=production", "reason", "trade fair")
 	l.confirms("Save the blackout")
 	l.sees("baking", "Baking\n4", "baking until", "meets the blackout fair")
@@ -130,7 +136,7 @@ func (l weekLab) undoBadUpdate() {
 	l.opens("Edit the schedule weekly", "window", weeklyWindow(5), "bake", "3 days")
 	must[string](l.t)(l.page.Value(`document.querySelector("dialog details").open = true`))
 	check(l.t, l.page.Fill("deadline", "90s"))
-	l.confirms("Save the schedule")
+	l.savesSchedule()
 	shows(l.t, l.page, "ShopErrors")
 	l.sees("alert", "Patching needs you", "Accept the alerts")
 	l.opens("Ask Prometheus now")
@@ -147,7 +153,7 @@ func (l weekLab) undoBadUpdate() {
 
 func (l weekLab) planByHand() {
 	l.opens("Edit the schedule weekly", "window", time.Now().AddDate(0, 0, 3).Format("Mon")+" 2am-5am")
-	l.confirms("Save the schedule")
+	l.savesSchedule()
 	l.opens("Allow search")
 	check(l.t, l.page.ConfirmWarned("Allow", "only after a new approval"))
 	shows(l.t, l.page, "Withheld\n2")

@@ -16,6 +16,11 @@ type ApprovalList struct {
 	Required bool             `json:"required"` // otherwise an approval can only waive the bake
 	Updates  []ApprovalUpdate `json:"updates"`  // sorted by source
 	Digest   string           `json:"digest"`   // of their sources and versions
+
+	// Release 1.6 sends none of the remaining fields.
+
+	ReliesOn string   `json:"relies-on,omitempty"` // what the bake relies on, and what it lacks; for display
+	Reboots  []string `json:"reboots,omitempty"`   // the names of the hosts whose turn has a reboot, for whatever reason
 }
 
 // ApprovalUpdate is an entry of an ApprovalList.
@@ -24,6 +29,37 @@ type ApprovalUpdate struct {
 	Security   bool     `json:"security,omitempty"`
 	Hosts      []string `json:"hosts"` // the names of those that lack it
 	ApprovedBy string   `json:"approved-by,omitempty"`
+
+	// Release 1.6 sends none of the remaining fields. So all of them are unknown if Bake is empty.
+
+	Bake BakeResult `json:"bake,omitempty"` // the worst among Hosts
+	From []string   `json:"from,omitempty"` // the versions that it replaces; empty for a new package
+
+	CVEs        []string `json:"cves,omitempty"`         // those that the update names
+	CVEsUnknown string   `json:"cves-unknown,omitempty"` // why CVEs may be incomplete
+
+	Restarts        []string `json:"restarts,omitempty"` // services and other units
+	Reboot          bool     `json:"reboot,omitempty"`
+	RestartsUnknown bool     `json:"restarts-unknown,omitempty"` // a host has not said what the update restarts
+
+	Superseded   Need   `json:"superseded,omitempty"` // by a later version, as of the hosts' last refresh
+	SupersededBy string `json:"superseded-by,omitempty"`
+}
+
+// BakeResult says whether the first hosts have run an update. A waiver of the bake does not change it.
+type BakeResult string
+
+const (
+	Baked        BakeResult = "baked"    // for the whole bake
+	Baking       BakeResult = "baking"   // not yet for the whole bake
+	BakeUnproven BakeResult = "unproven" // some have it, and one of them is ill, still runs the old code or has another version
+	BakeUntried  BakeResult = "untried"  // none of the host's platform has it
+)
+
+// UpdateRestarts holds the restarts that one update is expected to cause on a host.
+type UpdateRestarts struct {
+	Units  []string `json:"units,omitempty"` // services and other units
+	Reboot bool     `json:"reboot,omitempty"`
 }
 
 // ApprovalRequest approves the ApprovalList with a digest.

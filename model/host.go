@@ -250,6 +250,8 @@ type HostWork struct {
 	Downloads string `json:"downloads,omitempty" level:"11"`
 	// Approvals holds the approvals that have admitted Packages.
 	Approvals []UpdateApproval `json:"approvals,omitempty" level:"11"`
+	// Restarts holds the planned restarts by source package, for a host that follows first hosts. Those of a missing source are unknown.
+	Restarts map[string]UpdateRestarts `json:"restarts,omitempty" level:"12"`
 }
 
 // HostStage is how far a host has progressed within its turn.
@@ -366,6 +368,8 @@ type PatchScheduleStatus struct {
 	Next  string        `json:"next,omitempty"`  // the next attempt, which starts nothing while Waits is set; not stored
 	Waits string        `json:"waits,omitempty"` // describes a run that must end first; not stored
 	Last  *PatchAttempt `json:"last,omitempty"`
+	// ReliesOn says what the bake relies on, and what it lacks. Only the answer to setting a schedule has it; not stored.
+	ReliesOn string `json:"relies-on,omitempty" level:"12"`
 }
 
 // PatchAttempt is the result of the scheduled patch in one opening of the maintenance window.

@@ -45,7 +45,7 @@ type SetupResult struct {
 	Changes  []SetupChange `json:"changes"`  // in the order in which they are written
 	Unlisted []SetupChange `json:"unlisted"` // the removals that were left out, because pruning was not asked for
 	Warnings []string      `json:"warnings"`
-	Notes    []string      `json:"notes,omitempty"` // such as the windows that a new blackout covers
+	Notes    []string      `json:"notes,omitempty"` // such as the windows that a new blackout covers, or what a bake relies on
 }
 
 // SetupChange is the change of one entry.

@@ -62,10 +62,16 @@ func mockStatus() model.Patching {
 // answersOfUpdates adds the answers that the first view of an estate needs.
 func answersOfUpdates() map[string]any {
 	updates := mockUpdates()
-	list := model.ApprovalList{Run: "staging", Required: true, Digest: "sha256:shown"}
+	list := model.ApprovalList{Run: "staging", Required: true, Digest: "sha256:shown",
+		ReliesOn: "the bake relies on probes (etcd); it lacks logins, an own test (`healthy` in host.yaml on host0), alerts"}
 	for _, u := range updates[2:] {
-		list.Updates = append(list.Updates, model.ApprovalUpdate{JudgedUpdate: u.JudgedUpdate, Security: u.Security, Hosts: u.Hosts})
+		list.Updates = append(list.Updates, model.ApprovalUpdate{JudgedUpdate: u.JudgedUpdate, Security: u.Security, Hosts: u.Hosts,
+			Bake: model.Baked, From: []string{"0.9"}, Superseded: model.NeedNo})
 	}
+	risky := &list.Updates[0]
+	risky.Bake, risky.Superseded, risky.SupersededBy = model.BakeUntried, model.NeedYes, "9.1"
+	risky.CVEs, risky.CVEsUnknown = []string{"CVE-2027-1"}, "a changelog is missing"
+	risky.Restarts, risky.Reboot = []string{"etcd"}, true
 	plan := model.HostPlan{OK: true, Findings: []model.Finding{{Name: "options", Severity: model.Advice, What: "this patch skips staging"}}}
 	for _, name := range hostNames(0, 100) {
 		work := model.HostWork{Packages: []model.PackageChange{{Name: "curl", From: "1", To: "2"}}}

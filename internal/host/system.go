@@ -118,6 +118,16 @@ type Frozen struct {
 	Sources map[string]string `json:"sources,omitempty"` // see model.HostWork
 	// Stops has the units that the scripts of each downloaded deb stop, by its bare name.
 	Stops map[string][]string `json:"stops,omitempty"`
+	// Effects holds the part of Needs that each update causes, by source. It is nil in a dry run and an undo, and with an older
+	// root helper.
+	Effects map[string]Effect `json:"effects,omitempty"`
+}
+
+// Effect holds the restarts that one update causes.
+type Effect struct {
+	Restart []string `json:"restart,omitempty"` // services, and the other units that its scripts restart
+	Others  []string `json:"others,omitempty"`  // the further units whose code it replaces; see Needs.Others
+	Reboot  bool     `json:"reboot,omitempty"`
 }
 
 // Needs is the work that a host still needs: an installation, restarts or a reboot.

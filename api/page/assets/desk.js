@@ -2,10 +2,12 @@
 import { html, useState } from "./html.js";
 import { Prose } from "./parts/prose.js";
 import { Question } from "./parts/question.js";
+import { sentence } from "./updates.js";
 
-// Warnings takes the place of a dialog whose write has taken hosts or versions out from under a guard.
-const Warnings = ({ warnings, close }) => html`<${Question} title="Done, with a warning" close=${close}>
+// Outcome takes the place of a dialog whose write has ended a guard, or has set a schedule with a bake.
+const Outcome = ({ warnings = [], reliesOn, close }) => html`<${Question} title=${warnings.length > 0 ? "Done, with a warning" : "Done"} close=${close}>
   ${warnings.map((text) => html`<p class="caution" role="alert" key=${text}><${Prose} text=${text} /></p>`)}
+  ${reliesOn && html`<p role="status"><${Prose} text=${sentence(reliesOn)} /></p>`}
 <//>`;
 
 // useDesk returns what buttons and dialogs share. changes counts the writes, so that a view can read again after each.
@@ -14,7 +16,7 @@ export function useDesk(session) {
   const [changes, setChanges] = useState(0);
   const changed = () => setChanges((count) => count + 1);
   const open = (Dialog, props) => show({ Dialog, props, key: Symbol() });
-  const warn = (warnings) => warnings?.length > 0 && open(Warnings, { warnings });
+  const warn = (warnings, reliesOn) => (warnings?.length > 0 || reliesOn) && open(Outcome, { warnings, reliesOn });
   const send = async (...request) => {
     const answer = await session.client.send(...request).finally(changed);
     warn(answer?.warnings);

@@ -32,3 +32,6 @@ export const nameOf = (entry) => `${entry.package} ${entry.version ?? "(all vers
 
 // inUse reports whether a host is enabled, or a person is needed.
 export const inUse = (status) => Boolean(status && (status.current || status.behind || status.unknown || status.calls.length > 0));
+
+// sentence gives a member's line a capital and a full stop.
+export const sentence = (line) => `${line[0].toUpperCase()}${line.slice(1)}.`;

@@ -83,6 +83,41 @@ func (a Approved) Add(one Approval) {
 	}
 }
 
+// Baked says whether the first hosts have run an update. The state of a Verdict does not, since a missing approval, a waiver or
+// a withdrawal takes its place.
+func (r Rule) Baked(platform update.Platform, o Offer) model.BakeResult {
+	r.RequireApproval = false
+	r.Approved = nil
+	o.Withdrawn = false
+	switch v := r.Judge(platform, o); {
+	case v.State == model.UpdateProven:
+		return model.Baked
+	case len(v.Installed) == 0:
+		return model.BakeUntried
+	case v.State == model.UpdateBaking:
+		return model.Baking
+	}
+	return model.BakeUnproven
+}
+
+// LaterThan returns a later version of an update's source that the host has or is offered, or "".
+func (h *Host) LaterThan(u update.Update) string {
+	for _, one := range u.Binaries {
+		for _, o := range h.Offers {
+			isLater := func(other model.PackageChange) bool {
+				return other.Name == one.Name && h.Platform.Compare(other.To, one.To) > 0
+			}
+			if o.Source == u.Source && !o.Gone && !o.Withdrawn && slices.ContainsFunc(o.Binaries, isLater) {
+				return o.Version()
+			}
+		}
+		if p, installed := h.Packages[bareName(one.Name)]; installed && h.Platform.Compare(p.Version, one.To) > 0 {
+			return p.Version
+		}
+	}
+	return ""
+}
+
 // LacksApproval reports whether an update needs an approval that nobody has given. A withheld one needs none.
 func (r Rule) LacksApproval(u update.Update) bool {
 	_, approved := r.Approved[VersionOf(u)]

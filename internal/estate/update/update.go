@@ -25,6 +25,17 @@ func (u Update) Version() string {
 	return u.Binaries[0].To
 }
 
+// Replaced returns the installed version that corresponds to Version, or "" if all binaries are new.
+func (u Update) Replaced() (old string) {
+	for _, one := range u.Binaries {
+		if one.From != "" && one.To == u.Version() {
+			return one.From
+		}
+		old = cmp.Or(old, one.From)
+	}
+	return old
+}
+
 // SourceOf returns the source of a binary, whose name may have an architecture. sources may lack a binary that has its source's name.
 func SourceOf(name string, sources map[string]string) string {
 	return Canonical(cmp.Or(sources[name], sources[bare(name)], bare(name)))

@@ -168,7 +168,9 @@ func (l Local) needsWith(ctx context.Context, pending []model.PackageChange, sto
 	if err != nil {
 		return n, err
 	}
-	patch.stops = scriptStops(pending, stops)
+	for _, units := range scriptStops(pending, stops) {
+		patch.stops = append(patch.stops, units...)
+	}
 	if n.Others, err = l.others(ctx, all, patch); err != nil {
 		return n, err
 	}

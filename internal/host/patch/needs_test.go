@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
@@ -42,7 +43,7 @@ func TestNeeds_Restarts(t *testing.T) {
 		EnabledDebian(h)
 		FakeRegistration(h, "app")
 		FakeRegistration(h, "web")
-		h.Files("/usr/lib/lib.so", c.file, records.EnvDir+"/web.yaml=unit: web.service\nhealthy: exit\nneeds: [app]")
+		h.Files("/usr/lib/lib.so", "/var/lib/dpkg/info/lib:amd64.list=/usr/lib/lib.so", c.file, records.EnvDir+"/web.yaml=unit: web.service\nhealthy: exit\nneeds: [app]")
 		c.process.Unit = AppUnit
 		h.Process(c.process)
 		h.Process(fakehost.Process{Unit: "tunnel.service", Maps: "/usr/lib/lib.so"})
@@ -55,6 +56,16 @@ func TestNeeds_Restarts(t *testing.T) {
 			want = []string{"web", "app"}
 		}
 		fakehost.Equal(h, Must(wholeHost.needs(h.Context(), libUpdate)).Restart, want)
+		both := host.Frozen{Packages: append([]model.PackageChange{{Name: "other", From: "1", To: "2"}}, libUpdate...)}
+		both.Needs = Must(wholeHost.needs(h.Context(), both.Packages))
+		effects := Must(wholeHost.effects(h.Context(), both))
+		if c.process.Exe == "" { // old code needs a restart whatever is approved
+			fakehost.Equal(h, effects["lib"].Restart, want)
+		}
+		fakehost.Equal(h, effects["lib"].Others, []string{"tunnel.service"})
+		if !strings.Contains(c.file, "app.yaml") { // without a unit, any update may affect it
+			fakehost.Equal(h, effects["other"], host.Effect{})
+		}
 	})
 }
 

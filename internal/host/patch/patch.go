@@ -96,6 +96,9 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 	if f.Needs, err = l.needsWith(ctx, f.Packages, f.Stops); err != nil {
 		return f, err
 	}
+	if run != "" && !p.IsUndo() {
+		f.Effects, _ = l.effects(ctx, f) // they are then shown as unknown, which is no reason to refuse a patch
+	}
 	addLeftOut(&f.Needs, p, f)
 	err = l.addWayBack(&f.Needs, p, run)
 	f.Needs.Warnings = append(f.Needs.Warnings, apt.SourceWarnings(ctx, p.Manager)...)

@@ -22,6 +22,7 @@ func TestPatch_FromFreezeToDone(t *testing.T) {
 		frozen := Must(s.Freeze(h.Context(), "run", nil, model.HostRun{}))
 		fakehost.Equal(h, frozen.Packages, libUpdate)
 		h.Says(h.Calls(), "--download-only")
+		fakehost.Equal(h, frozen.Effects, map[string]host.Effect{"lib": {}})
 		fakehost.Equal(h, []bool{frozen.Needs.Pending, disk.Exists(system.PatchDir + "/current/lists")}, []bool{true, true})
 		fakehost.Equal(h, Must(s.Freeze(h.Context(), "run", nil, model.HostRun{})), frozen)
 		fakehost.Equal(h, Must(s.Needs(h.Context(), "run")), frozen.Needs)

@@ -64,14 +64,15 @@ func newStops(ctx context.Context, p pkgmgr.Patch) map[string][]string {
 	return stops
 }
 
-// scriptStops returns the patterns of the units that some updates stop. An update runs the installed prerm and postrm, and the new
-// preinst and postinst. Without the new deb, as in a dry run, the installed ones stand in for those.
-func scriptStops(pending []model.PackageChange, ofNew map[string][]string) (units []string) {
+// scriptStops returns the patterns of the units that each of some updates stops. An update runs the installed prerm and postrm, and
+// the new preinst and postinst. Without the new deb, as in a dry run, the installed ones stand in for those.
+func scriptStops(pending []model.PackageChange, ofNew map[string][]string) map[string][]string {
+	units := map[string][]string{}
 	names := system.NamesOf(pending)
 	var unread []string
 	for _, name := range names {
 		stops, read := ofNew[system.BareName(name)]
-		units = append(units, stops...)
+		units[name] = slices.Clone(stops)
 		if !read {
 			unread = append(unread, name)
 		}
@@ -80,8 +81,8 @@ func scriptStops(pending []model.PackageChange, ofNew map[string][]string) (unit
 		if len(owners) == 0 {
 			continue
 		}
-		for _, script := range apt.ControlFiles(owners, kind) {
-			units = append(units, stoppedByScript(script)...)
+		for name, script := range apt.ControlFiles(owners, kind) {
+			units[name] = append(units[name], stoppedByScript(script)...)
 		}
 	}
 	return units

@@ -3,11 +3,7 @@ package hosts
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
@@ -18,7 +14,6 @@ import (
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -54,42 +49,6 @@ func approvable(p ledger.Picture, run string) (*model.Upgrade, error) {
 		return up, nil
 	}
 	return nil, model.Problemf(model.Conflict, "%s cannot be approved, because %s: see `%s`", lease.Title(up), why, kind.Command(up, "why"))
-}
-
-func listForApproval(f proving.Facts, up *model.Upgrade) (list model.ApprovalList, err error) {
-	rule, err := f.Rule(f.TermsOfRun(up))
-	if err != nil {
-		return list, err
-	}
-	rule.Withheld = append(rule.Withheld, up.Withheld...)
-	byVersion := map[string]model.ApprovalUpdate{}
-	for _, m := range those(byName(f.Members), func(m model.Member) bool { return proving.Follows(up, m.ID) }) {
-		h, err := f.Host(m.ID)
-		if err != nil {
-			return list, err
-		}
-		for _, u := range proving.Planned(up, m.ID) {
-			version, v := proof.VersionOf(u), rule.Judge(h.Platform, h.Offer(u, up.Started))
-			if v.State == model.UpdateWithheld || !h.MayLack(u) {
-				continue
-			}
-			entry, known := byVersion[version]
-			if !known {
-				entry = model.ApprovalUpdate{JudgedUpdate: v.Shown(u), ApprovedBy: rule.Approved[version].By}
-			}
-			entry.Packages = local.AppendMissing(entry.Packages, v.Shown(u).Packages...)
-			entry.Security = entry.Security || isSecurity(u)
-			entry.Hosts = local.AppendMissing(entry.Hosts, m.Name)
-			byVersion[version] = entry
-		}
-	}
-	versions := slices.Sorted(maps.Keys(byVersion))
-	list = model.ApprovalList{Run: up.ID, Required: rule.RequireApproval, Updates: []model.ApprovalUpdate{},
-		Digest: fmt.Sprintf("%.16x", sha256.Sum256([]byte(strings.Join(versions, "\n"))))}
-	for _, version := range versions {
-		list.Updates = append(list.Updates, byVersion[version])
-	}
-	return list, nil
 }
 
 // Approve approves the list with the request's digest, for this run and the later ones of its schedule.

@@ -142,7 +142,7 @@ func (c guardChange) lostBlackout(old hold.Blackout) hostLosses {
 		from := slices.MaxFunc([]time.Time{c.now, timetext.Stored(old.From)}, time.Time.Compare)
 		until := timetext.Stored(old.Until)
 		for _, b := range later {
-			if !c.after.matches(b.On, id) {
+			if !matches(c.after.Picture, b.On, id) {
 				continue
 			}
 			switch b.State(from) {
@@ -163,8 +163,9 @@ func (c guardChange) lostBlackout(old hold.Blackout) hostLosses {
 	}
 }
 
-func (g guards) matches(selector, id string) bool {
-	return selector == "" || label.Matches(selector, g.Members[id], g.Labels[id])
+// matches reports whether the selector of a blackout or a source has a host.
+func matches(p ledger.Picture, selector, id string) bool {
+	return selector == "" || label.Matches(selector, p.Members[id], p.Labels[id])
 }
 
 func (c guardChange) lostSource(old hold.Source) hostLosses {
@@ -172,7 +173,7 @@ func (c guardChange) lostSource(old hold.Source) hostLosses {
 		loss := "it will no longer hold HOSTS"
 		for _, source := range c.after.Holds.Sources {
 			switch {
-			case !c.after.matches(source.On, id):
+			case !matches(c.after.Picture, source.On, id):
 			case source.Query == old.Query:
 				return nil
 			case source.Name == old.Name:

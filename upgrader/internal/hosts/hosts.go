@@ -50,6 +50,7 @@ type Agents interface {
 	CollectReports(ctx context.Context, members map[string]model.Member)
 	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
 	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]inventory.Package
+	Tests(ctx context.Context, members map[string]model.Member) map[string]inventory.Tests
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
 	PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange
 }

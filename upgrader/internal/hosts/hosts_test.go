@@ -25,6 +25,7 @@ type cluster struct {
 	records    *fsm.Rehearsal
 	found      []model.Finding // by the hosts' checks
 	restarting []model.Finding
+	tests      map[string]inventory.Tests
 	meanwhile  func() // runs once, during the next checks
 }
 
@@ -63,6 +64,10 @@ func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.Request
 func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]inventory.Status {
 	known := inventory.Status{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
 	return map[string]inventory.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
+}
+
+func (c *cluster) Tests(context.Context, map[string]model.Member) map[string]inventory.Tests {
+	return c.tests
 }
 
 func (c *cluster) CollectReports(context.Context, map[string]model.Member) {}

@@ -40,6 +40,9 @@ func (a *applying) warnOfEffects() error {
 			a.plan.Warn(model.SectionSchedules, s.Name, "its window is open, so a patch can start at once")
 		}
 		a.warnOfOverlap(s, after.schedules)
+		if changes && len(s.first) > 0 {
+			a.plan.Note(model.SectionSchedules, s.Name, a.reliance(a.ctx, after.Picture, s.first))
+		}
 	}
 	for _, s := range before.schedules {
 		if err := a.warnOfRuns(s, scheduleNamed(after.schedules, s.Name)); err != nil {

@@ -1,9 +1,10 @@
 // The approval of a patch's updates.
-import { counted, few, shortID } from "../hosts.js";
+import { counted, shortID } from "../hosts.js";
 import { html } from "../html.js";
+import { Prose } from "../parts/prose.js";
 import { Pending, Question } from "../parts/question.js";
 import { useOnce } from "../read.js";
-import { stateOf } from "../updates.js";
+import { sentence, stateOf } from "../updates.js";
 
 // Approve sends the digest of the list that it shows. That list is read again only after a refusal, never under the reader's eyes.
 // With waives it ends the bake of a list that is approved already.
@@ -22,20 +23,44 @@ export function Approve({ desk, close, run, waives }) {
       throw error;
     }
   };
+  const untried = list.updates.filter(({ bake }) => bake === "untried");
   const verb = endsBake ? "End the bake" : `Approve ${counted(list.updates.length, "update")}`;
   return html`<${Question} title="${verb} of ${patch}?" confirm=${verb} danger=${endsBake} run=${approve} close=${close}>
     <p>This covers exactly these versions. To keep one of them out, withhold it first.</p>
-    <div class="host-plan"><div class="scrolls" tabindex="0" role="group" aria-label="Updates"><table>
-      <thead><tr><th>Update</th><th>Version</th><th>State</th><th>For</th></tr></thead>
-      <tbody>${list.updates.map((update, i) => html`<tr key=${i}>
-        <td title=${update.packages.join(", ")}><b>${update.source}</b>${update.security && html` <small>security</small>`}</td>
-        <td>${update.version}</td>
-        <td title=${update.why}>${stateOf(update).title}${update["approved-by"] && `, approved by ${update["approved-by"]}`}</td>
-        <td title=${update.hosts.join(", ")}>${few(update.hosts)}</td>
-      </tr>`)}</tbody>
-    </table></div></div>
+    <div class="host-plan approval">
+      ${list["relies-on"] && html`<p><${Prose} text=${sentence(list["relies-on"])} /></p>`}
+      ${untried.length > 0 && html`<p class="caution">No first host has run ${untried.map(({ source }) => source).join(", ")}.</p>`}
+      <div class="scrolls" tabindex="0" role="group" aria-label="Updates"><table>
+        <thead><tr><th>Update</th><th>Version</th><th>Bake</th><th>Superseded</th><th>CVEs</th><th>Restarts</th><th>For</th></tr></thead>
+        <tbody>${list.updates.map((update, i) => html`<${Row} key=${i} update=${update} />`)}</tbody>
+      </table></div>
+      ${list.reboots && html`<p>These hosts will reboot: ${list.reboots.join(", ")}.</p>`}
+    </div>
     ${!endsBake && html`<fieldset>
       <label class="accept"><input type="checkbox" name="now" />Also waive any bake that these versions have left</label>
     </fieldset>`}
   <//>`;
+}
+
+// Row shortens nothing. A long list of CVEs is folded.
+function Row({ update }) {
+  const { bake, cves = [], restarts = [], from = ["new"] } = update;
+  const ids = partlyKnown(cves, !update["cves-unknown"], "none named");
+  return html`<tr>
+    <td title=${update.packages.join(", ")}><b>${update.source}</b>${update.security && html` <small>security</small>`}</td>
+    <td>${from.join(", ")} → ${update.version}</td>
+    <td title=${update.why}>${bake === "baked" ? bake : html`<b>${bake}</b>`}<br />
+      <small>${stateOf(update).title}${update["approved-by"] && `, approved by ${update["approved-by"]}`}</small></td>
+    <td>${update["superseded-by"] ? html`<b>by ${update["superseded-by"]}</b>` : update.superseded}</td>
+    <td title=${update["cves-unknown"]}>${cves.length > 3 ? html`<details><summary>${cves.length} ids</summary>${ids}</details>` : ids}</td>
+    <td>${partlyKnown(update.reboot ? ["the host", ...restarts] : restarts, !update["restarts-unknown"], "nothing")}</td>
+    <td>${update.hosts.length > 3 ? html`<details><summary>${update.hosts.length} hosts</summary>${update.hosts.join(", ")}</details>`
+      : update.hosts.join(", ")}</td>
+  </tr>`;
+}
+
+// partlyKnown joins a list. It returns none only for one that is known to be empty.
+function partlyKnown(items, whole, none) {
+  if (whole) return items.join(", ") || none;
+  return items.length > 0 ? `${items.join(", ")}, more unknown` : "unknown";
 }

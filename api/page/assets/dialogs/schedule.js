@@ -24,7 +24,8 @@ export function SetSchedule({ desk, close, name, on, accept }) {
     const present = named(await desk.session.client.get("hosts/schedules"), schedule.name);
     if (isNew && present) throw new Error(`This would replace ${scheduleTitle(schedule.name)}: edit that one, or choose another name.`);
     if (present?.since !== was.since) throw new Error("Somebody has changed this schedule meanwhile: cancel, and edit it again.");
-    await desk.send("PUT", "hosts/schedule", schedule);
+    const answer = await desk.send("PUT", "hosts/schedule", schedule);
+    desk.warn(answer.warnings, answer["relies-on"]);
   };
   return html`<${Question} title=${title} confirm="Save the schedule" run=${run} close=${close}>
     <p>A patch starts each time the window opens.${!isNew && " An open patch of this schedule follows the change."}</p>

@@ -123,9 +123,7 @@ func show(a *cli.App, c *cobra.Command, r model.SetupResult) error {
 	if err := a.ShowChanged(c, raw, table.Of(difference)); err != nil {
 		return err
 	}
-	for _, note := range r.Notes {
-		a.Tell(nil, "%s", note)
-	}
+	a.TellAll(r.Notes)
 	for _, warning := range r.Warnings {
 		a.Tell(nil, "warning: %s", warning)
 	}

@@ -3,8 +3,10 @@ package hosts
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -75,17 +77,96 @@ func readApprovalList(c *cobra.Command, api *client.Client, args []string) (none
 	return api.ApprovalList(c.Context(), run.ID)
 }
 
+// idsInRow is the number of CVE ids that fit into a row. Longer lists follow the table.
+const idsInRow = 3
+
+// writeApprovalList shortens nothing, since a person answers for all of it.
 func writeApprovalList(w io.Writer, list model.ApprovalList) {
-	table.Row(w, "SOURCE", "VERSION", "SECURITY", "STATE", "APPROVED BY", "HOSTS")
+	var rows [][]string
 	for _, u := range list.Updates {
-		security := "not known" // not every repository says so
-		if u.Security {
-			security = "yes"
-		}
-		table.Row(w, u.Source, u.Version, security, string(u.State), cmp.Or(u.ApprovedBy, "-"), table.List(w, u.Hosts, 3))
+		rows = append(rows, []string{u.Source, oldVersions(u), u.Version, cmp.Or(string(u.Bake), unknown), superseded(u), fixes(u),
+			restarts(u), approvalState(u), strings.Join(u.Hosts, ", ")})
 	}
+	table.Grid(w, []string{"SOURCE", "FROM", "TO", "BAKE", "SUPERSEDED", "CVES", "RESTARTS", "STATE", "HOSTS"}, rows)
 	table.Row(w, "")
+	for _, u := range list.Updates {
+		if len(u.CVEs) > idsInRow {
+			writeWhole(w, "CVEs", u.Source+" "+u.Version+": "+strings.Join(u.CVEs, " "))
+		}
+	}
+	for _, u := range list.Updates {
+		if u.Bake != model.Baked && u.State != model.UpdateUnapproved && u.Why != "" {
+			writeWhole(w, string(u.State), u.Source+" "+u.Version+": "+u.Why)
+		}
+	}
+	writeWhole(w, "reboots", strings.Join(list.Reboots, ", "))
+	table.Optional(w, "bake", list.ReliesOn)
 	table.Row(w, "digest", list.Digest)
 	table.Row(w, "effect", "after the bake, these hosts begin as soon as the run's window and the blackouts allow, which may be at once")
-	table.Row(w, "details", "`theseus run show "+target.Short(list.Run)+" -o wide` has the binaries, the old versions and the CVEs")
+	table.Row(w, "details", "`theseus run show "+target.Short(list.Run)+" -o wide` has the binaries, and why CVEs are unknown")
+}
+
+func writeWhole(w io.Writer, name, text string) {
+	for _, line := range table.Wrapped(text, table.Width(w)-len("withdrawn  ")) {
+		table.Row(w, name, line)
+		name = " "
+	}
+}
+
+const unknown = string(model.NeedUnknown)
+
+// hasFacts is false for the row of an older release, whose empty fields mean "unknown" and not "none".
+func hasFacts(u model.ApprovalUpdate) bool { return u.Bake != "" }
+
+func oldVersions(u model.ApprovalUpdate) string {
+	if !hasFacts(u) {
+		return unknown
+	}
+	return cmp.Or(strings.Join(u.From, ", "), "(new)")
+}
+
+func superseded(u model.ApprovalUpdate) string {
+	if u.SupersededBy != "" {
+		return "by " + u.SupersededBy
+	}
+	return cmp.Or(string(u.Superseded), unknown)
+}
+
+func fixes(u model.ApprovalUpdate) string {
+	ids := u.CVEs
+	if len(ids) > idsInRow {
+		ids = []string{fmt.Sprintf("%d below", len(ids))}
+	}
+	text := partlyKnown(ids, hasFacts(u) && u.CVEsUnknown == "", "none named")
+	if u.Security { // the absence of the mark says nothing, since not every repository has it
+		return "security: " + text
+	}
+	return text
+}
+
+func restarts(u model.ApprovalUpdate) string {
+	units := u.Restarts
+	if u.Reboot {
+		units = append([]string{"the host"}, units...)
+	}
+	return partlyKnown(units, hasFacts(u) && !u.RestartsUnknown, "nothing")
+}
+
+// partlyKnown joins a list. It returns none only for one that is known to be empty.
+func partlyKnown(items []string, whole bool, none string) string {
+	text := strings.Join(items, ", ")
+	switch {
+	case whole:
+		return cmp.Or(text, none)
+	case text == "":
+		return unknown
+	}
+	return text + ", more unknown"
+}
+
+func approvalState(u model.ApprovalUpdate) string {
+	if u.ApprovedBy != "" {
+		return string(u.State) + ", approved by " + u.ApprovedBy
+	}
+	return string(u.State)
 }

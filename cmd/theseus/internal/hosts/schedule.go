@@ -100,6 +100,9 @@ func setSchedule(a *cli.App, c *cobra.Command, api *client.Client, schedule mode
 		return cli.Misread(c, err)
 	}
 	err = showPatchSchedule(a, c, api, status, a.ShowChanged)
+	if status.ReliesOn != "" {
+		a.Tell(nil, "%s", status.ReliesOn)
+	}
 	for _, old := range before {
 		if warning := scheduleWarning(old.PatchSchedule, status.PatchSchedule); warning != "" {
 			a.Tell(nil, "warning: %s", warning)

@@ -52,6 +52,7 @@ func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Wat
 	c.Cluster.Handle(pathHostStatus, w.answerHostStatus)
 	c.Cluster.Handle(pathHostMentions, answerHostMentions)
 	local.Handle(c.Cluster, pathHostPackage, w.answerPackage)
+	local.Handle(c.Cluster, pathHostTests, w.answerTests)
 	return w
 }
 

@@ -96,6 +96,9 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	if q.run != nil && hostrun.Purpose(q.run) == model.PatchCatchUp && f.Run != id {
 		p.Downloads = f.Run
 	}
+	if q.run != nil && proving.Follows(q.run, a.Self.ID) {
+		p.Restarts = restartsByUpdate(order, f)
+	}
 	p.Fixes = f.Fixes
 	p.Withheld = f.Needs.Withheld
 	p.Sources = f.Sources
@@ -127,6 +130,26 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	more, err := a.workFindings(ctx, order, p.HostWork, f.Needs, services)
 	p.Findings = slices.Concat(found, p.Findings, more)
 	return p, err
+}
+
+// restartsByUpdate applies the options of a patch to the effects of its updates, as planWork does to their sum.
+func restartsByUpdate(order model.HostRun, f host.Frozen) map[string]model.UpdateRestarts {
+	all := map[string]model.UpdateRestarts{}
+	for source, effect := range f.Effects {
+		r := model.UpdateRestarts{Units: slices.Clone(effect.Restart), Reboot: effect.Reboot}
+		for _, name := range effect.Others {
+			switch {
+			case !order.RestartOthers:
+			case slices.Contains(f.Needs.Others.Reboot, name):
+				r.Reboot = true
+			default:
+				r.Units = append(r.Units, name)
+			}
+		}
+		r.Reboot = r.Reboot && order.Reboot != model.RebootNever
+		all[source] = r
+	}
+	return all
 }
 
 // freeze fixes the packages of a patch or an undo. For a reboot it only asks for the host's needs.

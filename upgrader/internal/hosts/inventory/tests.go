@@ -1,0 +1,74 @@
+package inventory
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/internal/text/textfile"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// pathHostTests asks a member for its Tests.
+const pathHostTests = "/host/tests"
+
+// Tests says what can notice a bad update on a host, besides the probes of its services.
+type Tests struct {
+	Logins []string   // the services at which a client check has logged in
+	Own    model.Need // whether host.yaml has the command healthy
+}
+
+// answerTests reads only files. So it is no load, and it answers during an installation.
+func (w *Watcher) answerTests(context.Context, struct{}) (Tests, error) {
+	tests := Tests{Own: ownTest(w.ServiceRoot + system.ConfigFile)}
+	instances, _ := w.monitor.Instances()
+	for _, in := range instances {
+		checks, err := w.Journals().ReadClients(in.Service)
+		if err != nil {
+			return tests, err
+		}
+		if slices.ContainsFunc(checks.Worked, isLogin) {
+			tests.Logins = append(tests.Logins, in.Service)
+		}
+	}
+	return tests, nil
+}
+
+// isLogin goes by the name of the step, which journals store, and which therefore never changes.
+func isLogin(c clientcheck.Check) bool {
+	return c.Step == "the login" || strings.HasPrefix(c.Step, "a login ")
+}
+
+func ownTest(file string) model.Need {
+	text, err := textfile.ReadFile(file, textfile.Limit)
+	if errors.Is(err, fs.ErrNotExist) {
+		return model.NeedNo
+	}
+	if err != nil { // root may have closed the file to other users
+		return model.NeedUnknown
+	}
+	c, err := system.ParseConfig(text)
+	switch {
+	case err != nil:
+		return model.NeedUnknown
+	case c.Healthy == "":
+		return model.NeedNo
+	}
+	return model.NeedYes
+}
+
+// Tests asks some members for their Tests. Members that do not answer, or have an older release, are missing.
+func (w *Watcher) Tests(ctx context.Context, members map[string]model.Member) map[string]Tests {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	return local.AskAll(members, func(id string) (tests Tests, answered bool) {
+		err := w.Cluster.Call(ctx, id, pathHostTests, struct{}{}, &tests)
+		return tests, err == nil
+	})
+}

@@ -1,0 +1,37 @@
+package inventory
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestOwnTest(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "host.yaml")
+	if got := ownTest(file); got != model.NeedNo {
+		t.Errorf("without a file: got %s", got)
+	}
+	for text, want := range map[string]model.Need{
+		"# healthy: exit": model.NeedNo,
+		"healthy: exit":   model.NeedYes,
+		"healthy: [":      model.NeedUnknown,
+	} {
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if got := ownTest(file); got != want {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestIsLogin(t *testing.T) {
+	for step, want := range map[string]bool{"the login": true, "a login with a query": true, "the start of a login": false} {
+		if got := isLogin(clientcheck.Check{Step: step}); got != want {
+			t.Errorf("%s: got %v", step, got)
+		}
+	}
+}
