@@ -1549,7 +1549,7 @@ components:
                   host: {$ref: "#/components/schemas/HostWork"}
     NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished,
       member.down, member.up, service.unhealthy, service.healthy, service.drift, service.drift-over, backup.failed, backup.recovered,
-      patch.refused, maintenance.lasts, patch.superseded, patch.needs-operator, patch.resolved]}
+      patch.refused, maintenance.lasts, patch.superseded, patch.needs-operator, patch.resolved, patch.approval]}
     SignedReceipt:
       type: object
       description: a JSON Web Signature (RFC 7515) in its flattened form, by ES256

@@ -7,6 +7,15 @@ const OptionRequireApproval = "requireApproval"
 // IgnoreUnapproved in Options.Ignore lets a patch take hosts whose schedule requires approval. It is also the name of the finding.
 const IgnoreUnapproved = "unapproved"
 
+// NoticeApproval is the type of the one message about a patch that waits for an approval. From protocol level 12 on.
+const NoticeApproval = "patch.approval"
+
+// WaitApproval is the cause of that wait. It is routine, and no fault.
+const WaitApproval WaitCause = "approval"
+
+// ForApproval reports whether a call only asks for an approval.
+func (c OperatorCall) ForApproval() bool { return c.Wait != nil && c.Wait.Cause == WaitApproval }
+
 // RequiresApproval reports whether OptionRequireApproval is set.
 func (o Options) RequiresApproval() bool { return o.More[OptionRequireApproval] != "" }
 

@@ -23,7 +23,7 @@ func NoticeTypes() []string {
 	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished,
 		NoticeMemberDown, NoticeMemberUp, NoticeServiceUnhealthy, NoticeServiceHealthy,
 		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered, NoticePatchRefused, NoticeMaintenance,
-		NoticeSuperseded, NoticePatchNeedsOperator, NoticePatchResolved}
+		NoticeSuperseded, NoticePatchNeedsOperator, NoticePatchResolved, NoticeApproval}
 }
 
 // Notice is a message and its delivery state for each receiver.

@@ -24,7 +24,9 @@ func (s scrape) patching(from Sources) {
 	}
 	s.flag("patching_needs_operator", "Whether patching needs a person.", len(p.Calls) > 0)
 	if len(p.Calls) > 0 {
-		call := p.Calls[0]
+		// The rules page with this label, so a routine approval must not hide a fault.
+		fault := slices.IndexFunc(p.Calls, func(call model.OperatorCall) bool { return !call.ForApproval() })
+		call := p.Calls[max(fault, 0)]
 		s.is("patching_call_info", "The most urgent reason why patching needs a person.",
 			"cause", strings.ToValidUTF8(call.Cause, ""), "command", call.Command)
 	}

@@ -14,7 +14,8 @@ import (
 func TestPatching(t *testing.T) {
 	p := model.Patching{Behind: []string{"n1"}, Scheduled: []string{"n1"},
 		SecuritySince: "1970-01-01T00:00:01Z", NextAt: "1970-01-01T00:01:00Z",
-		Calls: []model.OperatorCall{{Cause: "db is late\xff", Command: "theseus host allow db", Wait: &model.PatchWait{Cause: "security"}}}}
+		Calls: []model.OperatorCall{{Cause: "approve", Wait: &model.PatchWait{Cause: model.WaitApproval}},
+			{Cause: "db is late\xff", Command: "theseus host allow db", Wait: &model.PatchWait{Cause: "security"}}}}
 	from := Sources{Self: model.Member{Name: "n1"}, Patching: func(time.Time) (model.Patching, error) { return p, nil }}
 	r := New()
 	r.all.MustRegister(prometheus.CollectorFunc(func(out chan<- prometheus.Metric) { scrape{out}.patching(from) }))

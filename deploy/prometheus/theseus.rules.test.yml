@@ -405,6 +405,24 @@ tests:
               summary: "n2 of theseus has had security updates pending for over 8 days."
               description: "`theseus host patch --security` installs them, unless `theseus host list` shows them as held. `theseus host schedule` shows why a scheduled patch did not start."
 
+  - name: an approval pages nobody, and hides no other run
+    interval: 1m
+    input_series:
+      - {series: 'theseus_upgrade_needs_operator{job="t", instance="a"}', values: 1x60}
+      - {series: 'theseus_run_needs_operator{job="t", instance="a", run="a"}', values: 1x60}
+      - {series: 'theseus_run_awaits_approval{job="t", instance="a", run="a"}', values: 1x60}
+      - {series: 'theseus_run_needs_operator{job="t", instance="a", run="b"}', values: 0x30 1x30}
+      - {series: 'theseus_run_awaits_approval{job="t", instance="a", run="b"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="TheseusApprovalWanted", severity="info"}', value: 1}
+      - expr: count(ALERTS{alertname="TheseusUpgradeNeedsOperator", alertstate="firing"})
+        eval_time: 55m
+        exp_samples:
+          - {labels: '{}', value: 1}
+
   - name: a failed patch behind a newer run, and clusters with different versions
     interval: 1m
     input_series:

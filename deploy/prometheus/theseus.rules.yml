@@ -3,7 +3,9 @@ groups:
   - name: theseus
     rules:
       - alert: TheseusUpgradeNeedsOperator
-        expr: max by (job) (theseus_upgrade_needs_operator or theseus_run_needs_operator) == 1
+        expr: >-
+          max by (job) ((theseus_upgrade_needs_operator unless on (job, instance) theseus_run_awaits_approval == 1)
+          or (theseus_run_needs_operator unless on (job, instance, run) theseus_run_awaits_approval == 1)) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -159,6 +161,14 @@ groups:
         annotations:
           summary: "Patching of {{ $labels.job }} needs an operator: {{ $labels.cause }}."
           description: "Read `theseus status` first: it says what has happened, and what to try. Its command is `{{ $labels.command }}`."
+
+      - alert: TheseusApprovalWanted
+        expr: max by (job, run) (theseus_run_awaits_approval) == 1
+        for: 1m
+        labels: {severity: info}
+        annotations:
+          summary: A patch of {{ $labels.job }} has passed its bake, and waits for an approval.
+          description: "`theseus run approve {{ $labels.run }} --dry-run` shows its updates."
 
       - alert: TheseusHostRunFailed
         expr: >-

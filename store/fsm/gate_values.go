@@ -46,6 +46,13 @@ func (c HostsStart) gate(cluster model.Cluster) error { return gateRun(c.Upgrade
 
 func (c HostWork) gate(cluster model.Cluster) error { return gateStage(c.Work.Stage, cluster) }
 
+func (c NoticePut) gate(cluster model.Cluster) error {
+	if c.Notice.Type != model.NoticeApproval {
+		return nil
+	}
+	return op{level: DataLevel}.gate("the message "+c.Notice.Type, cluster) // an older member would choose other receivers
+}
+
 func gateRun(up model.Upgrade, cluster model.Cluster) error {
 	if err := gateArchive(up.Archive, cluster); err != nil {
 		return err

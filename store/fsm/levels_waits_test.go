@@ -26,3 +26,7 @@ func TestGate_Waits(t *testing.T) {
 		t.Errorf("a receipt would have %+v, which released CLIs reject", got)
 	}
 }
+
+func TestGate_ApprovalNotice(t *testing.T) {
+	wantOpenAt(t, DataLevel, New(OpNoticePut, NoticePut{Notice: model.Notice{Type: model.NoticeApproval}}))
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -40,5 +41,39 @@ func TestHeldUp_MustLast(t *testing.T) {
 		if got := s.lasting(heldUp(p), began.Add(step.minute*time.Minute)); len(got) != step.want {
 			t.Errorf("%+v: got %v", step, got)
 		}
+	}
+}
+
+func TestDueNotices_Approval(t *testing.T) {
+	approval := model.BakeWait{Cause: model.BakeApproval, Why: "an approval of its updates", Since: "2027-01-01T00:00:00Z"}
+	due := func(level int, change func(*model.Upgrade)) (types, ids []string) {
+		up := patchOn("a", model.PhaseRolling)
+		up.Options.First = []string{"0"}
+		up.Members = append(up.Members, model.Progress{ID: "0", Step: model.StepDone})
+		up.Bake = &model.Bake{Wait: &approval}
+		change(up)
+		p := ledger.Picture{Cluster: model.Cluster{Level: level}, Upgrade: up}
+		for _, n := range slices.Concat(dueNotices(p), heldUp(p)) {
+			types = append(types, n.Type)
+			ids = append(ids, n.ID)
+		}
+		return types, ids
+	}
+	types, ids := due(fsm.DataLevel, func(*model.Upgrade) {})
+	if !slices.Equal(types, []string{model.NoticeApproval}) {
+		t.Fatalf("got %q", types)
+	}
+	behindFault := func(up *model.Upgrade) {
+		up.Bake = &model.Bake{Wait: &model.BakeWait{Member: "0", Cause: model.BakeSilent}, MoreWaits: []model.BakeWait{{Cause: model.BakeApproval}}}
+	}
+	if _, again := due(fsm.DataLevel, behindFault); !slices.Contains(again, ids[0]) {
+		t.Error("behind another wait, the message is missing or is another")
+	}
+	paused := func(up *model.Upgrade) { up.Paused = &model.Pause{By: "eve"} }
+	if types, _ := due(fsm.DataLevel, paused); !slices.Contains(types, model.NoticeWaiting) {
+		t.Errorf("in a pause: got %q", types)
+	}
+	if types, _ := due(fsm.ServingLevel, func(*model.Upgrade) {}); !slices.Equal(types, []string{model.NoticeWaiting}) {
+		t.Errorf("at level 11: got %q", types)
 	}
 }

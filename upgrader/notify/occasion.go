@@ -10,9 +10,11 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -31,7 +33,7 @@ func dueNotices(p ledger.Picture, past ...*model.Upgrade) (all []model.Notice) {
 		}
 	}
 	for _, u := range p.Runs() {
-		all = append(all, audible(u, waiting(p.For(u))...)...)
+		all = append(all, audible(u, slices.Concat(approval(p, u), waiting(p.For(u)))...)...)
 	}
 	return all
 }
@@ -135,6 +137,9 @@ func waiting(p ledger.Picture) []model.Notice {
 	if u.Phase == model.PhaseStaged || u.Phase == model.PhaseFailed {
 		return nil
 	}
+	if announcesApprovals(p) && report.OnlyLacksApproval(p) {
+		return nil
+	}
 	w := report.Waiting(p)
 	if w == nil {
 		return nil
@@ -150,6 +155,22 @@ func waiting(p ledger.Picture) []model.Notice {
 		key = u.Wait.For
 	}
 	return []model.Notice{waitNotice(p, u, w, key)}
+}
+
+// announcesApprovals reports whether an approval has its own type of message. Otherwise it is a wait and a trouble.
+func announcesApprovals(p ledger.Picture) bool { return p.Cluster.Level >= fsm.DataLevel }
+
+// approval returns the message that a run waits for an approval. A run has one, however often other waits come between.
+func approval(p ledger.Picture, u *model.Upgrade) []model.Notice {
+	asks := slices.ContainsFunc(u.Bake.Waits(), func(w model.BakeWait) bool { return w.Cause == model.BakeApproval })
+	if !asks || !announcesApprovals(p) || u.Phase != model.PhaseRolling || u.Stop {
+		return nil
+	}
+	n := newNotice(p, u, model.NoticeApproval, "")
+	review := "theseus run approve " + target.Short(u.ID) + " --dry-run"
+	n.About.Choices = []string{review}
+	n.Text = fmt.Sprintf("Approval wanted: the bake has passed in %s\nReview: %s", subject(u), review)
+	return []model.Notice{n}
 }
 
 // heldUp returns a message for each run with an obstacle whose duration is not on record, such as a maintenance or a

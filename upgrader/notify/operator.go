@@ -19,7 +19,7 @@ func needsOperator(n model.Notice, run *model.Upgrade) bool {
 		return run == nil || !kind.Of(run).Attention(run).Harmless
 	case model.NoticeWaiting:
 		return (&report.WaitingFor{Choices: n.About.Choices}).ForOperator()
-	case model.NoticePatchNeedsOperator, model.NoticeMaintenance,
+	case model.NoticePatchNeedsOperator, model.NoticeApproval, model.NoticeMaintenance,
 		model.NoticeServiceUnhealthy, model.NoticeServiceDrift, model.NoticeBackupFailed:
 		return true
 	}

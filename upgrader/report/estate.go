@@ -122,6 +122,13 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	return w
 }
 
+// OnlyLacksApproval reports whether the run in p has passed its bake, and needs a person only for the routine of an approval.
+func OnlyLacksApproval(p ledger.Picture) bool {
+	up := p.Upgrade
+	goesOn := up.Phase == model.PhaseRolling && up.Paused == nil && !up.Stop
+	return goesOn && p.NoLeader == "" && dispatch.AwaitsApproval(up)
+}
+
 // addFurtherWaits adds the approval and the holds that will remain when the first wait of a bake has ended.
 func addFurtherWaits(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade

@@ -32,7 +32,8 @@ type Figures struct {
 // RunFigures holds the metrics of one of several runs.
 type RunFigures struct {
 	model.Run
-	Stuck bool // it needs an operator
+	Stuck      bool // it needs an operator
+	Unapproved bool // see OnlyLacksApproval
 }
 
 // PassFigures holds the metrics of one service in an upgrade.
@@ -100,7 +101,7 @@ func FiguresOf(p ledger.Picture) Figures {
 		f.Members = append(f.Members, one)
 	}
 	for _, up := range p.Runs() {
-		f.Runs = append(f.Runs, RunFigures{Run: recordedRun(p.For(up)), Stuck: stuck(p.For(up))})
+		f.Runs = append(f.Runs, RunFigures{Run: recordedRun(p.For(up)), Stuck: stuck(p.For(up)), Unapproved: OnlyLacksApproval(p.For(up))})
 	}
 	if up := p.Upgrade; up != nil {
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)

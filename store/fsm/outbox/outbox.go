@@ -75,15 +75,24 @@ func (b *Box) Add(n model.Notice) bool {
 	if b.Has(n.ID) {
 		return false
 	}
-	n.Deliveries = nil
-	for _, r := range b.Receivers {
-		if len(r.Events) == 0 || slices.Contains(r.Events, n.Type) {
-			n.Deliveries = append(n.Deliveries, model.Delivery{To: r.Name})
-		}
+	n.Deliveries = b.deliveriesOf(n.Type)
+	if n.Type == model.NoticeApproval && n.Deliveries == nil {
+		// The receivers may have been set before this type existed, and somebody must learn that production waits.
+		n.Deliveries = b.deliveriesOf(model.NoticePatchNeedsOperator, model.NoticeWaiting)
 	}
 	b.Notices = append(b.Notices, n)
 	b.trim()
 	return true
+}
+
+func (b *Box) deliveriesOf(types ...string) (all []model.Delivery) {
+	for _, r := range b.Receivers {
+		subscribes := slices.ContainsFunc(r.Events, func(event string) bool { return slices.Contains(types, event) })
+		if len(r.Events) == 0 || subscribes {
+			all = append(all, model.Delivery{To: r.Name})
+		}
+	}
+	return all
 }
 
 // trim abandons the oldest pending messages if there are more than maxPending. It also deletes the oldest

@@ -89,3 +89,19 @@ func TestAdd_TroublesDoNotEvictUpgradeMessages(t *testing.T) {
 		t.Errorf("it holds %d messages, starting with %s", len(b.Notices), b.Notices[0].ID)
 	}
 }
+
+func TestAdd_ApprovalReachesSomebody(t *testing.T) {
+	b := &Box{}
+	want := func(receiver string) {
+		t.Helper()
+		b.Add(model.Notice{ID: receiver, Type: model.NoticeApproval})
+		if got := b.Notices[len(b.Notices)-1].Deliveries; len(got) != 1 || got[0].To != receiver {
+			t.Errorf("got %+v, want only %s", got, receiver)
+		}
+	}
+	b.Put(model.Receiver{Name: "backups", Events: []string{model.NoticeBackupFailed}})
+	b.Put(model.Receiver{Name: "pager", Events: []string{model.NoticePatchNeedsOperator, model.NoticeWaiting}})
+	want("pager")
+	b.Put(model.Receiver{Name: "chat", Events: []string{model.NoticeApproval}})
+	want("chat")
+}

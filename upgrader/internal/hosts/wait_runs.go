@@ -171,7 +171,7 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 		return wait{}
 	case seen.Cause == model.BakeApproval:
 		waiting := those(hostsOn(f.Picture, ""), func(id string) bool { return len(proving.Planned(up, id)) > 0 })
-		return f.newWait("approval", "approval/"+up.ID, up.ID, seen.Since, seen.Why, waiting...)
+		return f.newWait(model.WaitApproval, "approval/"+up.ID, up.ID, seen.Since, seen.Why, waiting...)
 	case seen.Cause == model.BakeNetwork, seen.Cause == model.BakeLosses:
 		w.Cause = model.WaitCause(seen.Cause)
 		w.Why = "the bake of " + lease.Title(up) + " waits for " + seen.Why

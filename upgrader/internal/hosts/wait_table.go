@@ -79,7 +79,7 @@ func waitTable() []waitRow {
 			text: "RUN has ended without some hosts, and HOST is still in the maintenance that held them up"},
 		{cause: "paused", after: atOnce, text: "RUN was paused by WHY", command: "theseus run resume ID",
 			choices: or("to end it instead", "theseus run stop ID")},
-		{cause: "approval", after: atOnce, text: "RUN has passed its bake, and HOSTS must wait for an approval", command: approve + " --dry-run",
+		{cause: model.WaitApproval, after: atOnce, text: "RUN has passed its bake, and HOSTS must wait for an approval", command: approve + " --dry-run",
 			choices: or("to approve that list", approve, or("to refuse one update first", "theseus host withhold PACKAGE --reason TEXT")...)},
 		{cause: "staged", after: after(time.Minute), text: "RUN is staged, and nobody has started it", command: "theseus run why ID"},
 		{cause: model.WaitAlertRepeated, find: alertWaits, after: atOnce, text: held, command: alerts, choices: append(takeBack, accept...)},

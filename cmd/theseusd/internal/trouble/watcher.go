@@ -13,6 +13,7 @@ import (
 	"errors"
 	"log/slog"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -92,6 +93,9 @@ func (w *Watcher) pass(ctx context.Context, now time.Time) error {
 		patching, err := w.Patching(now)
 		if err != nil {
 			return err
+		}
+		if p.Cluster.Level >= fsm.DataLevel { // package notify sends the one message about an approval
+			patching.Calls = slices.DeleteFunc(slices.Clone(patching.Calls), model.OperatorCall.ForApproval)
 		}
 		addCalls(seen, troubles.Open, patching.Calls)
 	}

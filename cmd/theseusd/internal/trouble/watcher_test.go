@@ -272,3 +272,14 @@ func TestWatcher_CallBeyondLimit(t *testing.T) {
 	f.calls = append(f.calls, model.OperatorCall{Key: "source"})
 	f.expect(grace, "patch.needs-operator patching also needs you for source. Run `theseus status`")
 }
+
+func TestWatcher_ApprovalIsNoTrouble(t *testing.T) {
+	calls := []model.OperatorCall{{Key: "a", Text: "approve", Wait: &model.PatchWait{Cause: model.WaitApproval}}, {Key: "b", Text: "repair"}}
+	f := newFixture(t, fsm.Level, 1)
+	f.calls = calls
+	f.expect(2*grace, "patch.needs-operator repair")
+
+	older := newFixture(t, fsm.ServingLevel, 1)
+	older.calls = calls[:1]
+	older.expect(2*grace, "patch.needs-operator approve")
+}
