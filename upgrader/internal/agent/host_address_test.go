@@ -92,6 +92,9 @@ func TestSharedAddress_FailsTurn(t *testing.T) {
 			arrange(w)
 			w.takesAddress(4*time.Second, time.Hour)
 			w.runOnHosts(patchHosts)
+			if w.upgrade().Member("n2").Step != model.StepFailed {
+				w.t.Fatal("the turn of n2 has not failed")
+			}
 			w.expectUndo(model.Undone, onTwoHosts)
 			w.expectSuspects("keepalived", "keepalived")
 		})

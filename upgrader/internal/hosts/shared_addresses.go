@@ -1,12 +1,14 @@
 package hosts
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 )
 
 // This file shows a floating address that is on several hosts, in the list of hosts and as a call.
@@ -16,27 +18,31 @@ const (
 	sharedIntent = `list it under "ignore" in ` + system.ConfigFile + " on each"
 )
 
-// markShared completes the hosts' own findings with the addresses that several of them have just listed, and describes both.
-// An earlier answer shows no second holder, since the address may have moved.
+// markShared shows each shared address at all of its holders. It takes the hosts' own findings, and the addresses that several
+// of them have just listed. An earlier answer shows no second holder, since the address may have moved.
 func markShared(all []model.Host) {
-	holders := map[string][]string{}
+	holders := map[string][]string{} // by address
 	for _, h := range all {
+		for _, one := range h.SharedAddresses {
+			holders[one.Address] = local.AppendMissing(holders[one.Address], one.Hosts...)
+		}
 		if h.AsOf != "" {
 			continue
 		}
 		for _, address := range h.FloatingAddresses {
-			holders[address] = append(holders[address], h.Name)
+			holders[address] = local.AppendMissing(holders[address], h.Name)
+		}
+	}
+	var shared []model.SharedAddress
+	for _, address := range slices.Sorted(maps.Keys(holders)) {
+		if names := holders[address]; len(names) > 1 {
+			slices.SortFunc(names, natural.Compare)
+			shared = append(shared, model.SharedAddress{Address: address, Hosts: names})
 		}
 	}
 	for i := range all {
 		h := &all[i]
-		for _, address := range h.FloatingAddresses {
-			names := slices.Compact(slices.Clone(holders[address])) // a host may have it on two devices
-			known := slices.ContainsFunc(h.SharedAddresses, func(one model.SharedAddress) bool { return one.Address == address })
-			if !known && len(names) > 1 && slices.Contains(names, h.Name) {
-				h.SharedAddresses = append(h.SharedAddresses, model.SharedAddress{Address: address, Hosts: names})
-			}
-		}
+		h.SharedAddresses = those(shared, func(one model.SharedAddress) bool { return slices.Contains(one.Hosts, h.Name) })
 		describeShared(h)
 	}
 }

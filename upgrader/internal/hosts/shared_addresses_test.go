@@ -1,35 +1,52 @@
 package hosts
 
 import (
+	"context"
 	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 )
 
-func TestMarkShared(t *testing.T) {
-	const address, fault = "192.0.2.100", "fault: shares 192.0.2.100"
+// answering has fixed answers from the hosts, by ID.
+type answering struct {
+	Agents
+	statuses map[string]inventory.Status
+}
+
+func (a answering) Statuses(context.Context, map[string]model.Member) map[string]inventory.Status {
+	return a.statuses
+}
+
+func TestList_SharedAddress(t *testing.T) {
+	const address = "192.0.2.100"
+	holds := inventory.Status{HostStatus: model.HostStatus{FloatingAddresses: []string{address}}}
+	held, found := holds, holds
+	held.AsOf = "2091-01-01T00:00:00Z"
+	found.Shared = []model.SharedAddress{{Address: address, Hosts: []string{"n1", "n2"}}}
 	for name, c := range map[string]struct {
-		change func(n1, n2 *model.Host)
-		want   [2]string
+		n1, n2 inventory.Status
+		fault  bool
 	}{
-		"two holders":    {func(_, n2 *model.Host) { n2.State = "bakes" }, [2]string{fault, fault + ", bakes"}},
-		"one holder":     {func(_, n2 *model.Host) { n2.FloatingAddresses = nil }, [2]string{}},
-		"earlier answer": {func(_, n2 *model.Host) { n2.AsOf = "2091-01-01T00:00:00Z" }, [2]string{}},
-		"own finding": {func(n1, n2 *model.Host) {
-			n1.SharedAddresses = []model.SharedAddress{{Address: address, Hosts: []string{"n1", "n2"}}}
-			n2.FloatingAddresses = nil
-		}, [2]string{fault, ""}},
+		"two holders":      {holds, holds, true},
+		"one holder":       {holds, inventory.Status{}, false},
+		"earlier answer":   {holds, held, false},
+		"a host's finding": {found, held, true},
 	} {
-		holds := model.HostStatus{FloatingAddresses: []string{address}}
-		all := []model.Host{{Name: "n1", HostStatus: holds}, {Name: "n2", HostStatus: holds}}
-		c.change(&all[0], &all[1])
-		markShared(all)
-		for i, h := range all {
-			warned := strings.Contains(strings.Join(h.Warnings, "\n"), address+" is on n1 and n2 at once")
-			if h.State != c.want[i] || warned != (c.want[i] != "") {
-				t.Errorf("%s: %s has the state %q and the warnings %q", name, h.Name, h.State, h.Warnings)
+		inCluster(t, fsm.Level, func(cluster *cluster) {
+			cluster.Agents = answering{cluster.Agents, map[string]inventory.Status{"1": c.n1, "2": c.n2, "3": {}}}
+			all, err := cluster.List(t.Context())
+			cluster.ok(err)
+			for _, h := range all {
+				want := c.fault && h.Name != "n3"
+				marked := h.State == "fault: shares "+address
+				warned := strings.Contains(strings.Join(h.Warnings, "\n"), address+" is on n1 and n2 at once")
+				if marked != want || warned != want || (len(h.SharedAddresses) > 0) != want {
+					t.Errorf("%s: %s has the state %q and the warnings %q", name, h.Name, h.State, h.Warnings)
+				}
 			}
-		}
+		})
 	}
 }
