@@ -110,6 +110,8 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 		return is(model.UpdateBaking, "the first hosts have not run it for the whole bake"+also, found[bakes]...)
 	case isUntried && v.Remaining > 0:
 		return is(model.UpdateUntried, "the first hosts do not try it, so it waits for "+timetext.Span(r.Bake)+" from its first sight"+also)
+	case r.LacksApproval(o.Update) && isUntried:
+		return is(model.UpdateUnapproved, "nobody has approved it, and the first hosts have not tried it")
 	case r.LacksApproval(o.Update):
 		return is(model.UpdateUnapproved, "nobody has approved it")
 	case isUntried:

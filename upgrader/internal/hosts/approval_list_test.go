@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,6 +50,12 @@ func TestApprovalList_Facts(t *testing.T) {
 		wantRows(model.NeedUnknown)
 		c.must(fsm.OpHostState, fsm.HostState{Member: "2", State: &model.PatchState{}})
 		wantRows(model.NeedNo)
+
+		rule := proof.Rule{Staged: true, RequireApproval: true, First: []proof.FirstHost{proof.NewFirstHost("n1", first, "")}}
+		untried := update.Update{Source: "untried", Binaries: updatesOf("untried")}
+		if why := rule.Judge("", proof.Offer{Update: untried}).Why; !strings.Contains(why, "have not tried it") {
+			t.Errorf("`host updates` would say only: %s", why)
+		}
 
 		waiver := model.UpdateApproval{ApprovalRequest: model.ApprovalRequest{Now: true}, Run: id, By: "ann"}
 		c.must(fsm.OpRunApprove, fsm.RunApprove{Approval: proof.Approval{UpdateApproval: waiver, Versions: []string{"baking=2", "untried=2"}}})
