@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	. "github.com/theseusd/theseus/upgrader/internal/agent/rig"
 )
@@ -45,4 +46,21 @@ func TestPlanHosts_AsksForRanks(t *testing.T) {
 		"a rank command":  {ranked, "[/host/plan /host/ranks] 1"},
 		"the plan fails":  {All(ranked, Breaks(pathHostPlan)), "[/host/plan] 0"},
 	})
+}
+
+func TestRestartsByUpdate(t *testing.T) {
+	f := host.Frozen{Needs: host.Needs{Others: host.Others{Restart: []string{"cron"}, Reboot: []string{"dbus"}}},
+		Effects: map[string]host.Effect{"libc": {Restart: []string{"db"}, Others: []string{"cron", "dbus"}}, "linux": {Reboot: true}}}
+	for _, c := range []struct {
+		order model.HostRun
+		want  string
+	}{
+		{model.HostRun{Reboot: model.RebootIfNeeded}, "map[libc:{[db] false} linux:{[] true}]"},
+		{model.HostRun{Reboot: model.RebootIfNeeded, RestartOthers: true}, "map[libc:{[db cron] true} linux:{[] true}]"},
+		{model.HostRun{Reboot: model.RebootNever, RestartOthers: true}, "map[libc:{[db cron] false} linux:{[] false}]"},
+	} {
+		if got := fmt.Sprint(restartsByUpdate(c.order, f)); got != c.want {
+			t.Errorf("%+v: got %s, want %s", c.order, got, c.want)
+		}
+	}
 }
