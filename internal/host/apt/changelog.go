@@ -62,23 +62,21 @@ func changelogOf(ctx context.Context, p pkgmgr.Patch, b binary, fetch bool) (cha
 	return changelog{}, errNoChangelog
 }
 
-func (b binary) cacheName() string {
-	return path.Base(b.name + "_" + strings.ReplaceAll(b.version, ":", "%3a") + "_" + b.arch + ".deb")
-}
-
 // ownDeb returns the patch's file of b, or "".
-func ownDeb(p pkgmgr.Patch, b binary) string {
-	for _, file := range []string{p.File("debs/" + b.cacheName()), p.Repository() + "/" + path.Base(b.file)} {
-		if info, err := os.Stat(file); err == nil && !info.IsDir() {
-			return file
-		}
+func ownDeb(ctx context.Context, p pkgmgr.Patch, b binary) string {
+	if file := FindDeb(ctx, p.File("debs"), b.name, b.version, b.arch); file != "" {
+		return file
+	}
+	shipped := p.Repository() + "/" + path.Base(b.file)
+	if info, err := os.Stat(shipped); err == nil && !info.IsDir() {
+		return shipped
 	}
 	return ""
 }
 
 // readDeb reads the patch's own deb of b, or else a temporary download.
 func readDeb(ctx context.Context, p pkgmgr.Patch, b binary, fetch bool) (changelog, error) {
-	if file := ownDeb(p, b); file != "" {
+	if file := ownDeb(ctx, p, b); file != "" {
 		return extractChangelog(ctx, file, b)
 	}
 	if !fetch {
@@ -90,10 +88,14 @@ func readDeb(ctx context.Context, p pkgmgr.Patch, b binary, fetch bool) (changel
 	if err := pkgmgr.CheckFree(p.Dir, 2*b.size+SpareSpace, "free some space"); err != nil {
 		return changelog{}, err
 	}
-	file := p.File("debs/partial/" + b.cacheName())
-	defer os.Remove(file)
-	if err := FetchDebs(ctx, p, b.name+":"+b.arch+"="+b.version); err != nil {
+	err := FetchDebs(ctx, p, b.name+":"+b.arch+"="+b.version)
+	file := FindDeb(context.WithoutCancel(ctx), p.File("debs/partial"), b.name, b.version, b.arch)
+	defer os.Remove(file) // also the part of a download that has failed
+	if err != nil {
 		return changelog{}, err
+	}
+	if file == "" {
+		return changelog{}, errors.New("the deb is missing after its download")
 	}
 	return extractChangelog(ctx, file, b)
 }

@@ -94,7 +94,7 @@ func newDemand() demand {
 }
 
 func (d demand) addDeb(ctx context.Context, p pkgmgr.Patch, b binary) error {
-	file := ownDeb(p, b)
+	file := ownDeb(ctx, p, b)
 	if file == "" { // apt leaves a deb on a CD in place
 		return nil
 	}

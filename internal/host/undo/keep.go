@@ -58,7 +58,8 @@ type keeper struct {
 	Kept
 	patch               pkgmgr.Patch
 	dir                 string
-	old, archived, next entries // archived is apt's view of the old versions
+	old, archived, next entries           // archived is apt's view of the old versions
+	downloaded, cached  map[string]string // by package, the new deb in the patch and the old one in apt's cache
 }
 
 func (w keeper) clear() error {
@@ -77,6 +78,8 @@ func (w keeper) keep(ctx context.Context, c system.Config, programs []string) er
 	if err := w.read(ctx); err != nil {
 		return err
 	}
+	w.downloaded = w.debsIn(ctx, w.patch.File("debs"), w.next)
+	w.cached = w.debsIn(ctx, "/var/cache/apt/archives", w.old)
 	running := runningPrograms(programs)
 	for _, one := range w.going() {
 		var files []repack.File
@@ -139,13 +142,24 @@ func (k Kept) updates() []*keptPackage {
 	return slices.DeleteFunc(k.going(), func(one *keptPackage) bool { return system.IsNew(one.PackageChange) })
 }
 
-// debName returns the name that apt gives to a download.
+// debsIn returns the files that apt has put into dir for some versions of the patch's packages.
+func (w keeper) debsIn(ctx context.Context, dir string, versions entries) map[string]string {
+	files := map[string]string{}
+	for _, one := range w.Packages {
+		if e, known := versions[one.Name]; known {
+			files[one.Name] = apt.FindDeb(ctx, dir, e.Name, e.Version, e.Arch)
+		}
+	}
+	return files
+}
+
+// debName returns the name under which a way back keeps a deb. apt may have given it another.
 func debName(e repack.Entry) string {
 	return e.Name + "_" + strings.ReplaceAll(e.Version, ":", "%3a") + "_" + e.Arch + ".deb"
 }
 
 func (w keeper) nextDeb(name string) string {
-	if file := w.patch.File("debs/" + debName(w.next[name])); disk.Exists(file) {
+	if file := w.downloaded[name]; file != "" {
 		return file
 	}
 	return filepath.Join(w.patch.Repository(), filepath.Base(w.next[name].Field("Filename")))
@@ -153,16 +167,12 @@ func (w keeper) nextDeb(name string) string {
 
 // atHand returns the old deb of a package from a kept patch or from apt's cache, or "".
 func (w keeper) atHand(name string) string {
-	var dirs []string
 	for _, d := range keptDirs() {
-		dirs = append(dirs, d.file(keptDebs))
-	}
-	for _, dir := range append(dirs, "/var/cache/apt/archives/") {
-		if file := dir + debName(w.old[name]); disk.Exists(file) {
+		if file := d.file(keptDebs) + debName(w.old[name]); disk.Exists(file) {
 			return file
 		}
 	}
-	return ""
+	return w.cached[name]
 }
 
 func (w keeper) inArchive(name string) bool { return w.archived[name].Field("Filename") != "" }
@@ -222,10 +232,14 @@ func (w keeper) fetch(ctx context.Context) {
 			wanted = append(wanted, one.Name+"="+one.From)
 		}
 	}
-	if len(wanted) > 0 { // apt downloads as its own user, who may write only there
-		const script = `cd "$0" && { to=$1; shift; apt-get "$@"; mv ./*.deb "$to"; }`
-		pkgmgr.Run(ctx, "sh", slices.Concat([]string{"-c", script, w.patch.File("debs/partial"), w.dir + keptDebs},
-			apt.Options(w.patch), []string{"download"}, wanted)...)
+	if len(wanted) == 0 {
+		return
+	}
+	apt.FetchDebs(ctx, w.patch, wanted...)
+	for name, file := range w.debsIn(ctx, w.patch.File("debs/partial"), w.old) {
+		if file != "" {
+			os.Rename(file, w.dir+keptDebs+debName(w.old[name]))
+		}
 	}
 }
 
