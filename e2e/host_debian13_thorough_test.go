@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/base64"
 	"io"
 	"os"
 	"os/exec"
@@ -122,6 +123,8 @@ func TestDebian13_UnderWriters(t *testing.T) {
 	l.publish(notesDeb("1.0.0", "")) // this withdraws the updates of the stack
 	check(t, l.Each(l.ctx, "apt-get update -qq; apt-get install -qq notes"))
 	l.awaitHealthy("etcd")
+	l.onEach(`echo 'vm.overcommit_memory = 1' >> /etc/sysctl.conf; echo 'data /dev/vdb /etc/data.key luks,noauto' >> /etc/crypttab
+		echo 'APT::Install-Recommends false;' > /etc/apt/apt.conf.d/no-recommends`)
 
 	now := time.Now().UTC()
 	l.theseus(0, "blackout set debian --until 1d")
@@ -153,6 +156,7 @@ func TestDebian13_UnderWriters(t *testing.T) {
 	}
 	check(t, l.Each(l.ctx, `grep ^13 /etc/debian_version; test -z "$(dpkg --audit)"; etcd --version | grep ' 3\.5\.'
 		redis-server --version | grep v=8; cd /var/backups/debian-13; test -s etcd.db; tar -xOf etc.tar.gz etc/debian_version | grep ^12`))
+	l.onEach("/lib/systemd/systemd-sysctl --cat-config | grep ^vm.overcommit_memory; test -e /usr/bin/systemd-cryptsetup; TZ=US/Eastern date | grep E.T")
 	wantWords(t, l.theseus(0, "host report"), "Debian 13", "in maintenance: Debian 12 to 13")
 	wantWords(t, l.play()(true), "Hosts to upgrade: none")
 
@@ -164,4 +168,48 @@ func TestDebian13_UnderWriters(t *testing.T) {
 		return len(all) > 0 && all[0].Outcome == model.OutcomeCompleted
 	})
 	l.wantVersions("notes", everywhere("1.1.0"))
+}
+
+// hazards gives a host one case of each further refusal. The script goes by the names of packages.
+const hazards = `dpkg --install /share/{dovecot-core,bacula-director,slapd,sg3-utils-udev,agent}_*.deb
+echo 'PubkeyAcceptedAlgorithms +ssh-dss' > /etc/ssh/sshd_config.d/old.conf
+printf '%s\n' 'data /dev/vdb /etc/data.key plain' 'swap /dev/vdc /dev/urandom plain,swap' 'safe /dev/vdd none plain,cipher=a,hash=b' >> /etc/crypttab
+cp /share/weak.asc /etc/apt/trusted.gpg.d; cp /share/strong.gpg /etc/apt/trusted.gpg.d`
+
+// vendorKeys makes one key that is bound with SHA-1, and a current one.
+const vendorKeys = `export GNUPGHOME=$(mktemp -d); trap 'gpgconf --kill all; rm -r "$GNUPGHOME"' EXIT; new="gpg --quiet --batch --passphrase= "
+$new --cert-digest-algo SHA1 --quick-generate-key weak rsa2048; gpg --armor --export weak > weak.asc
+$new --quick-generate-key strong rsa2048; gpg --export strong > strong.gpg`
+
+func TestDebian13_Refusals(t *testing.T) {
+	t.Parallel()
+	if lab.OnDebian(false, true) {
+		t.Skip("the hosts have Debian 13 already: set DEBIAN=12 to upgrade them")
+	}
+	needs.Root(t)
+	ctx := testContext(t)
+	l := bootRoot(t, must[string](t)(builder.StockRoot(ctx)), 1)
+	h := l.Hosts[0]
+	check(t, l.OfferDebian13(ctx, h))
+	script := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "deploy/ansible/roles/debian_13/files/debian-13")))
+	check(t, os.WriteFile(l.shared("debian-13"), script, 0o755))
+	run := "SOURCES=" + base64.StdEncoding.EncodeToString([]byte(lab.Debian13Source)) + " IGNORE=pending MAY_REMOVE= IN_MAINTENANCE=no /share/debian-13 check"
+	if out := l.on(h, run); strings.TrimSpace(out) != "state: ready" {
+		t.Fatalf("a stock host is refused: %s", out)
+	}
+
+	for _, name := range []string{"dovecot-core", "bacula-director", "slapd", "sg3-utils-udev", "agent"} {
+		must[string](t)(lab.Deb{Name: name, Version: "1"}.Build(ctx, l.Shared))
+	}
+	must[string](t)(lab.Output(ctx, l.Shared, nil, "sh", "-ec", vendorKeys))
+	l.on(h, hazards+`
+		mkdir /srv/vendor; cd /srv/vendor; dpkg-deb --field /share/agent_*.deb > Packages; echo 'Filename: agent.deb' >> Packages
+		echo 'deb [trusted=yes] file:/srv/vendor ./' > /etc/apt/sources.list; rm -f /etc/apt/sources.list.d/*`)
+	out := l.on(h, run)
+	wantWords(t, out, "(dovecot)", "(bacula)", "(slapd)", "(sg3-utils)", "(dsa)", "(crypttab): data", "(sources): agent would", "weak.asc")
+	for _, harmless := range []string{"(crypttab): swap", "(crypttab): safe", "strong.gpg"} {
+		if strings.Contains(out, harmless) {
+			t.Errorf("%s is refused: %s", harmless, out)
+		}
+	}
 }

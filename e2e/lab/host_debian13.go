@@ -12,7 +12,7 @@ const Debian13Source = "Types: deb\nURIs: file:" + SharedDir + "/trixie\nSuites:
 // downloadUpgrade fetches the packages of a full upgrade for the package database $1. It keeps those of earlier calls.
 const downloadUpgrade = `mkdir -p "${APT_CONFIG%/*}/archives/partial"
 apt-get autoclean -qq -o Dir::Cache::archives=archives
-apt-get full-upgrade -qq --download-only -o Dir::Cache::archives=archives \
+apt-get full-upgrade tzdata-legacy systemd-cryptsetup -qq --download-only -o Dir::Cache::archives=archives \
 	-o Dir::State::status="$1" -o Debug::NoLocking=true -o APT::Install-Recommends=true`
 
 // OfferDebian13 publishes the packages of Debian 13 that an upgrade of a host with Debian 12 needs. The downloads are kept beside its root.
