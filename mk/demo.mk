@@ -24,6 +24,7 @@ patch-machine:
 	rm -rf .build/patch-machine
 	@$(MAKE) --no-print-directory deb rpm VERSION=1.0.0 BIN=.build/patch-machine
 	e2e/machine/$(if $(IMAGE),patch-container '$(IMAGE)',patch) .build/patch-machine/release
+	$(if $(IMAGE),,e2e/machine/undo)
 
 try:
 	@$(compile) ./cmd/theseusd ./cmd/theseus

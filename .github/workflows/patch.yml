@@ -1,4 +1,4 @@
-# Theseus installs the real updates of two distributions that the tests do not boot.
+# On the systems that the tests do not boot, Theseus installs the real updates, and takes a failing package back.
 name: patch
 
 on:
@@ -16,9 +16,12 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {name: Ubuntu, machine: DISPOSABLE=1}
-          - {name: AlmaLinux, machine: IMAGE=almalinux/9-init}
-    runs-on: ubuntu-24.04
+          - {name: Ubuntu 22.04, runner: ubuntu-22.04, machine: DISPOSABLE=1}
+          - {name: Ubuntu 24.04, runner: ubuntu-24.04, machine: DISPOSABLE=1}
+          - {name: Ubuntu 26.04, runner: ubuntu-26.04, machine: DISPOSABLE=1}
+          - {name: AlmaLinux 8, runner: ubuntu-24.04, machine: IMAGE=almalinux/8-init}
+          - {name: AlmaLinux 9, runner: ubuntu-24.04, machine: IMAGE=almalinux/9-init}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
