@@ -152,3 +152,24 @@ func TestAnsible_EstateFile(t *testing.T) {
 		t.Errorf("a mistake gives %v:\n%s", err, out)
 	}
 }
+
+// Debian's dnf stands in for that of Red Hat's family.
+func TestAnsible_InstallsRPM(t *testing.T) {
+	t.Parallel()
+	dir, env, machines := ansibleLab(t, "127.11.2.", 1, "1.7.0")
+	const rpm = "theseus-1.7.0-1.x86_64.rpm"
+	check(t, lab.CopyFile(filepath.Join(shipped(t, "1.7.0"), rpm), filepath.Join(dir, "release", rpm)))
+	on := func(script string) string {
+		return must[string](t)(machines[0].Output(testContext(t), "sh", "-ec", script))
+	}
+	on(`apt-get update -qq; apt-get install -qq --no-install-recommends dnf rpm file; mkdir -p /etc/dnf/vars; echo 9 > /etc/dnf/vars/releasever
+		` + systemdForRPM)
+	const inventory = "theseus: {hosts: {node1.example.com: }, vars: {theseus_version: 1.7.0, theseus_files: '{{ inventory_dir }}/release'}}"
+	check(t, os.WriteFile(filepath.Join(dir, "inventory.yml"), []byte(inventory), 0o644))
+	play := func() string {
+		return must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml"))
+	}
+	play()
+	wantWords(t, on("rpm --query theseus; systemctl is-active theseusd; ! dpkg-query --show theseus"), "theseus-1.7.0-1", "active")
+	wantWords(t, play(), "changed=0 ")
+}

@@ -35,6 +35,7 @@ contents:
   - {src: deploy/package/theseus-service-helper.service, dst: "${UNITS}/theseus-service-helper.service", expand: true, file_info: *text}
   - {src: deploy/package/sysusers.conf, dst: /usr/lib/sysusers.d/theseus.conf, file_info: *text}
   - {src: deploy/package/tmpfiles.conf, dst: /usr/lib/tmpfiles.d/theseus.conf, file_info: *text}
+  - {src: deploy/package/firewalld.xml, dst: /usr/lib/firewalld/services/theseus.xml, file_info: *text}
 
   - {src: "${BIN}/packaged/man/*.1.gz", dst: /usr/share/man/man1/, expand: true, file_info: *text}
   - {src: "${BIN}/packaged/man/theseusd.8.gz", dst: /usr/share/man/man8/theseusd.8.gz, expand: true, file_info: *text}
@@ -58,6 +59,8 @@ contents:
 
   # rpm removes an empty directory only if the package owns it.
   - {dst: /etc/theseus, type: dir, packager: rpm}
+  - {dst: /usr/lib/firewalld, type: dir, packager: rpm}
+  - {dst: /usr/lib/firewalld/services, type: dir, packager: rpm}
   - {dst: /usr/lib/theseus, type: dir, packager: rpm}
   - {dst: /usr/libexec/theseus, type: dir, packager: rpm}
   - {dst: /usr/lib/systemd/system/theseusd.service.d, type: dir, packager: rpm}

@@ -23,7 +23,8 @@ func (o *Own) healable() (found []Finding) {
 	}
 	if err := tryPidfd(); err != nil {
 		found = append(found, Finding{"watcher possible", o.Path, "a watcher could not monitor the new binary: " + err.Error(),
-			"use Linux 5.3 or later, and allow that system call in the seccomp profile; or upgrade by hand (docs/manual-upgrade.md)"})
+			"use a kernel that has that system call, such as Linux 5.3, and allow it in the seccomp profile " +
+				"(systemd: SystemCallFilter=pidfd_open pidfd_send_signal); or upgrade by hand (docs/manual-upgrade.md)"})
 	}
 	if _, err := attempt.Boot(); err != nil {
 		found = append(found, Finding{"watcher possible", o.Path, err.Error(),

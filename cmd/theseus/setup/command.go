@@ -163,7 +163,10 @@ func setUpHost(ctx context.Context, a *cli.App, s Settings, join Join, selfUpgra
 	if err != nil {
 		return nil, err
 	}
-	return config, Start(ctx, config, join)
+	if warning := fapolicydWarning(ctx, config); warning != "" {
+		a.Tell(nil, "warning: %s", warning)
+	}
+	return config, Start(ctx, config, join, func(failure string) { a.Tell(nil, "the join waits, and tries again: %s", failure) })
 }
 
 // checkRunning returns an error if the changes would require restarting a running member, or if the cluster
@@ -179,7 +182,7 @@ func checkRunning(ctx context.Context, config *Config, join Join) error {
 	if !running {
 		_, err := client.ShownCA(ctx, join.URL)
 		if errors.As(err, new(*client.Unreachable)) {
-			return fmt.Errorf("%w; --join needs the URL of a member's API, by default on port 8092", err)
+			return explainUnreachable(join.URL, err)
 		}
 		return nil // ignore certificate errors: the daemon checks the certificate against the token
 	}

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/disk"
@@ -45,7 +46,8 @@ func Running(ctx context.Context) bool {
 
 // Start starts the member unless it is already running, waits until it is ready, and enables the unit. If
 // Start started the member and it does not become ready, Start stops it again.
-func Start(ctx context.Context, c *Config, join Join) (err error) {
+// It calls tell with each new reason why a join waits.
+func Start(ctx context.Context, c *Config, join Join, tell func(string)) (err error) {
 	cleanup := context.WithoutCancel(ctx)
 	if !Running(ctx) {
 		defer func() {
@@ -63,7 +65,7 @@ func Start(ctx context.Context, c *Config, join Join) (err error) {
 			return err
 		}
 	}
-	if err := awaitReady(ctx, c); ctx.Err() != nil {
+	if err := awaitReady(ctx, c, tell); ctx.Err() != nil {
 		return ctx.Err()
 	} else if errors.Is(err, errRemoved) {
 		return model.Problemf(model.Conflict, "%v: run `systemctl stop theseusd`, move the contents of %s elsewhere, and run setup with --join", err, c.dataDir)
@@ -97,7 +99,12 @@ func setJoin(ctx context.Context, c *Config, join Join) error {
 }
 
 // awaitReady waits for /readyz, and gives up as soon as the daemon has exited or reports its removal.
-func awaitReady(ctx context.Context, c *Config) error {
+func awaitReady(ctx context.Context, c *Config, tell func(string)) error {
+	ctx, stop := context.WithCancel(ctx)
+	var watch sync.WaitGroup
+	watch.Go(func() { watchJoin(ctx, tell) })
+	defer watch.Wait()
+	defer stop()
 	restarts := func() (string, error) {
 		return run(ctx, "systemctl", "show", unit, "--property", "NRestarts", "--value")
 	}
