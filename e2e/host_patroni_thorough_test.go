@@ -130,7 +130,7 @@ func TestPatroni_LibpqWithoutTLS(t *testing.T) {
 	l.awaitOn(l.Hosts[0], "theseus status -o table | (! grep 'healthy command')")
 	const version = "dpkg-query --show libpq5"
 	before := l.onEach(version)
-	check(t, l.apt.Rebuild(testContext(t), "libpq5", "a", `LC_ALL=C sed -i s/SSL_connect/SSL_pending/g usr/lib/*/libpq.so.5.*`))
+	check(t, l.apt.Rebuild(testContext(t), "libpq5", "a", `LC_ALL=C sed -i s/SSL_set_ex_data/SSL_get_ex_data/g usr/lib/*/libpq.so.5.*`))
 
 	out := l.theseus(7, patchNow+" --first n2 --bake 1s --health-wait 1m")
 
