@@ -128,5 +128,12 @@ func TestOwnTest_BetweenRuns(t *testing.T) {
 		broken = true
 		w.wait(time.Minute)
 		expect(w, "fault", listed(), "psql has failed")
+
+		broken = false
+		w.wait(time.Minute)
+		expect(w, "fault after the repair", listed(), "")
+		broken = true
+		w.wait(5 * time.Second)
+		w.expectText("warnings of a full list", strings.Join(w.statuses()["n2"].Warnings, ";"), "psql has failed")
 	})
 }

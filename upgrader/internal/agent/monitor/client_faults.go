@@ -132,7 +132,7 @@ func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[str
 	}
 	return local.AskAll(healthy, func(service string) (string, bool) {
 		if service == OwnTestKey {
-			failure := mon.ReviewOwnTest(ctx)
+			failure := mon.ReviewOwnTest(ctx, reviewPolls)
 			return failure, failure != ""
 		}
 		failed, err := mon.reviewClients(ctx, service)

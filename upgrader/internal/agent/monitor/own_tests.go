@@ -23,9 +23,11 @@ const ownTestPolls = 10
 
 // ownTest holds the last result, for an operator who polls.
 type ownTest struct {
-	mu     sync.Mutex // held while the test runs for an operator, and while the journal changes
-	last   host.OwnTest
-	tested time.Time
+	recording sync.Mutex // held while the journal changes
+
+	running sync.Mutex // held while the test runs for an operator; guards the fields below
+	tested  time.Time
+	failure string
 }
 
 func (mon *Monitor) answerOwnTest(ctx context.Context, _ struct{}) (host.OwnTest, error) {
@@ -57,8 +59,8 @@ func (mon *Monitor) ExpectOwnTest(ctx context.Context, run string) (host.OwnTest
 	if err != nil {
 		return test, err
 	}
-	mon.ownTest.mu.Lock()
-	defer mon.ownTest.mu.Unlock()
+	mon.ownTest.recording.Lock()
+	defer mon.ownTest.recording.Unlock()
 	runs, err := mon.Journals().ReadOwnTest()
 	if err != nil || slices.Contains(runs, run) {
 		return test, err
@@ -104,21 +106,21 @@ func DescribeLostTest(test host.OwnTest) string {
 	return "the host's own test passed before the turn, but now " + test.Failure
 }
 
-// ReviewOwnTest returns the failure of the test for an operator, or "". A result is trusted as long as that of a client check, and
-// a failure a tenth of that. A turn and a maintenance have their own comparison.
-func (mon *Monitor) ReviewOwnTest(ctx context.Context) string {
+// ReviewOwnTest returns the failure of the test for an operator, or "". A pass is trusted for a number of polls, and a failure for at
+// most FreshPolls. A turn and a maintenance have their own comparison.
+func (mon *Monitor) ReviewOwnTest(ctx context.Context, trustPolls int) string {
+	own := &mon.ownTest
+	own.running.Lock()
+	defer own.running.Unlock()
 	if p, err := mon.Ledger().Look(); err != nil || mon.HoldsHost(p) {
+		own.tested = time.Time{}
 		return ""
 	}
-	own := &mon.ownTest
-	own.mu.Lock()
-	defer own.mu.Unlock()
-	lifetime := reviewPolls * mon.Poll
-	if own.last.Failure != "" {
-		lifetime /= 10
+	if own.failure != "" {
+		trustPolls = min(trustPolls, FreshPolls)
 	}
-	if time.Since(own.tested) < lifetime {
-		return own.last.Failure
+	if time.Since(own.tested) < time.Duration(trustPolls)*mon.Poll {
+		return own.failure
 	}
 	ctx, cancel := context.WithTimeout(ctx, reviewLimit/2)
 	defer cancel()
@@ -126,7 +128,10 @@ func (mon *Monitor) ReviewOwnTest(ctx context.Context) string {
 	if err != nil {
 		test.Failure = "the result of the healthy command of host.yaml is unknown: " + ledger.Brief(err)
 	}
-	own.last = test
+	own.failure = test.Failure
 	own.tested = time.Now()
 	return test.Failure
 }
+
+// FreshPolls is how long a result of the test stands for an operator who asks for the present state, in units of Config.Poll.
+const FreshPolls = 3

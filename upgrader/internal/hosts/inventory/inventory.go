@@ -87,7 +87,7 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 		s.Installed, s.Fixes, s.Builds = nil, nil, nil
 	}
 	if !q.Quick && !q.Known {
-		s.Warnings = w.withOwnTest(ctx, s.Warnings)
+		s.Warnings = withOwnTest(s.Warnings, w.monitor.ReviewOwnTest(ctx, monitor.FreshPolls))
 	}
 	instances, _ := w.monitor.Instances()
 	for _, in := range instances {
@@ -105,8 +105,7 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 }
 
 // withOwnTest adds the failure of the host's own test, unless the faults of its last turn name it already.
-func (w *Watcher) withOwnTest(ctx context.Context, warnings []string) []string {
-	failure := w.monitor.ReviewOwnTest(ctx)
+func withOwnTest(warnings []string, failure string) []string {
 	named := slices.ContainsFunc(warnings, func(warning string) bool { return strings.Contains(warning, failure) })
 	if failure == "" || named {
 		return warnings
