@@ -98,7 +98,7 @@ func TestUpdates_100Hosts(t *testing.T) {
 
 func answersCalls(o operator) {
 	o.check(o.Click("Review and approve"))
-	o.sees("approve", "library93", "0.9 →", "No first host has run haproxy.", "by 9.1", "CVE-2027-1, more unknown", "the host, etcd",
+	o.sees("approve", "library93", "0.9 →", "No first host has run postgresql-15.", "by 9.1", "CVE-2027-1, more unknown", "the host, etcd",
 		"The bake relies on probes (etcd)")
 	o.check(o.Confirm("Approve 99 updates"))
 	o.sent(`POST runs/staging/approval {"digest":"sha256:shown","now":false}`)
