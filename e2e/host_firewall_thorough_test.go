@@ -12,11 +12,11 @@ import (
 // firewalld's default zone rejects both ports. The first host opens them with the shipped service, and the second with the printed command.
 func TestSetup_BehindFirewalld(t *testing.T) {
 	t.Parallel()
-	l := installOn(bootEmptyHosts(t, 2), []string{"firewalld"}, nil)
+	l := installOn(bootEmptyHosts(t, 2), []string{"firewalld", "netbase"}, nil)
 	first, second := l.Hosts[0], l.Hosts[1]
 	const deb = "theseus_1.7.0-1_amd64.deb"
 	check(t, lab.CopyFile(filepath.Join(shipped(t, "1.7.0"), deb), l.shared(deb)))
-	l.onEach("dpkg --install /share/" + deb + "; systemctl start dbus firewalld; until firewall-cmd --state; do sleep 1; done")
+	l.onEach("dpkg --install /share/" + deb + "; systemctl restart dbus; systemctl start firewalld; firewall-cmd --state")
 	join := l.on(first, "cd /root; theseus setup --advertise "+first.IP+" 2>/dev/null") + " --advertise " + second.IP
 
 	const advice = "run there `firewall-cmd --permanent --add-port=8092-8093/tcp && firewall-cmd --reload`"
