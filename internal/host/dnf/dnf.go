@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/os/rpm"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
@@ -27,6 +28,12 @@ type Manager struct{}
 const cacheDir = "/var/cache/dnf"
 
 var rpmDirs = []string{"/var/lib/rpm", "/usr/lib/sysimage/rpm"}
+
+// Chosen reports whether c names dnf, or else whether the host has only dnf.
+func Chosen(c system.Config) bool {
+	onlyDnf := c.PackageManager == "" && !disk.Exists("/usr/bin/apt-get") && disk.Exists("/usr/bin/dnf")
+	return c.PackageManager == "dnf" || onlyDnf
+}
 
 // Check implements pkgmgr.Manager.
 func (Manager) Check(ctx context.Context) error {
@@ -46,7 +53,10 @@ func (Manager) CheckLocks() error {
 
 // StateFiles implements pkgmgr.Manager.
 func (Manager) StateFiles() []string {
-	files := []string{"/etc/dnf/*", "/etc/dnf/*/*", "/etc/yum.repos.d/*", cacheDir + "/*/repodata/repomd.xml"}
+	return append([]string{"/etc/dnf/*", "/etc/dnf/*/*", "/etc/yum.repos.d/*", cacheDir + "/*/repodata/repomd.xml"}, databaseFiles()...)
+}
+
+func databaseFiles() (files []string) {
 	for _, dir := range rpmDirs {
 		files = append(files, dir+"/rpmdb.sqlite", dir+"/Packages")
 	}

@@ -94,14 +94,19 @@ func (d Manager) freeze(ctx context.Context, p pkgmgr.Patch, t pkgmgr.Transactio
 
 // upgradeArgs returns dnf's arguments for an upgrade that sees only the versions in changes, and cannot import a key.
 func (Manager) upgradeArgs(p pkgmgr.Patch, changes []model.PackageChange) []string {
+	return slices.Concat(frozenOptions(p), onlyVersions(changes), []string{"upgrade"})
+}
+
+// onlyVersions returns the options of upgradeArgs that do not depend on the lists.
+func onlyVersions(changes []model.PackageChange) []string {
 	builds := []string{"none-0-0"} // an empty list would include everything
 	for _, one := range changes {
-		if name, arch, _ := strings.Cut(one.Name, ":"); one.To != pkgmgr.Replaced {
-			builds = append(builds, strings.TrimSuffix(name+"-"+one.To+"."+arch, "."))
+		if one.To != pkgmgr.Replaced {
+			builds = append(builds, Spec(one.Name, one.To))
 		}
 	}
-	return append(frozenOptions(p), "--setopt=keepcache=1", "--setopt=*.gpgkey=", "--setopt=includepkgs=", "--setopt=*.includepkgs=",
-		"--setopt=*.includepkgs="+strings.Join(builds, ","), "--color=never", "--nobest", "upgrade")
+	return []string{"--setopt=keepcache=1", "--setopt=*.gpgkey=", "--setopt=includepkgs=", "--setopt=*.includepkgs=",
+		"--setopt=*.includepkgs=" + strings.Join(builds, ","), "--color=never", "--nobest"}
 }
 
 // Download also has rpm test the transaction, which detects file conflicts and a lack of disk space.

@@ -153,6 +153,7 @@ func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versi
 type transaction struct {
 	pkgmgr.Transaction
 	replacers map[string]string
+	added     []string // the packages that replace no version of their own
 }
 
 // resolveRPMs returns what a command of dnf would do.
@@ -178,6 +179,9 @@ func parseTransaction(output string, installed pkgmgr.Versions) transaction {
 			switch {
 			case verb == "Installing", verb == "Upgrading":
 				t.Add(installed, name, row[3])
+				if verb == "Installing" {
+					t.added = append(t.added, name)
+				}
 				for _, old := range replacingRow.FindAllStringSubmatch(row[4], -1) {
 					t.replacers[rpmName(old[1], old[2])] = row[1] + "-" + row[3]
 				}

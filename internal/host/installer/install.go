@@ -236,8 +236,7 @@ var failedScriptlet = lazyregexp.New(`Error in (?:POSTIN|POSTTRANS) scriptlet in
 
 // Manager returns the package manager that c names, or else the host's.
 func Manager(c system.Config) pkgmgr.Manager {
-	onlyDnf := c.PackageManager == "" && !disk.Exists("/usr/bin/apt-get") && disk.Exists("/usr/bin/dnf")
-	if c.PackageManager == "dnf" || onlyDnf {
+	if dnf.Chosen(c) {
 		return dnf.Manager{}
 	}
 	return apt.Manager{}

@@ -71,7 +71,7 @@ func (h *realHost) undo() string { return h.undoChosen(undo.Choice{}) }
 
 func (h *realHost) undoChosen(choice undo.Choice) string {
 	defer func(p pkgmgr.Patch) { h.patch = p }(h.patch)
-	h.patch = undo.Patch(pkgmgr.Patch{Dir: system.PatchDir + "/undo"})
+	h.patch = undo.Patch(pkgmgr.Patch{Dir: system.PatchDir + "/undo", Manager: h.patch.Manager})
 	h.Files("-"+h.patch.Dir, h.patch.File("units"))
 	changes, leftOut, err := undo.Resolve(h.Context(), h.patch, h.config, choice)
 	if err != nil {

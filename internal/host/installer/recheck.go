@@ -32,7 +32,7 @@ func noteChecked(p pkgmgr.Patch, key string) error {
 func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange) error {
 	key := fmt.Sprint(pkgmgr.StateKey(p.Manager), c.Exclude, p.Withheld())
 	if p.IsUndo() {
-		key += disk.FilesKey(undo.KeptDir+undo.KeptRecord, undo.KeptDir+"*/*/*.deb")
+		key += disk.FilesKey(undo.KeptDir+undo.KeptRecord, undo.KeptDir+"*/*/*.deb", undo.KeptDir+"*/*/*.rpm")
 	}
 	if key == disk.ReadText(p.File(checkedFile)) && !owesCheck(p) {
 		return nil

@@ -95,10 +95,11 @@ func SetUndo(root string, on bool) error {
 
 // UndoNote tells the operator the effect of `undo: true` on the enabled host below root.
 func UndoNote(root string) string {
+	const note = "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
 	if c, err := OpenLocal(host.Config{Root: root}).hostConfig(); err == nil && installer.Manager(c) != (apt.Manager{}) {
-		return "warning: this host uses dnf, so it keeps no old versions, and a failed turn is not undone; a trial boot needs Debian's GRUB"
+		return note + "; with dnf, the kernel, glibc, rpm, dnf and the SELinux policy stay, and a new kernel has no fallback"
 	}
-	return "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
+	return note
 }
 
 func withNewline(text string) string { return strings.TrimSuffix(text, "\n") + "\n" }

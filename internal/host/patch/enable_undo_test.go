@@ -23,7 +23,7 @@ func TestSetUndo(t *testing.T) {
 }
 
 func TestUndoNote(t *testing.T) {
-	for manager, want := range map[string]string{"apt": "keeps the old versions", "dnf": "keeps no old versions"} {
+	for manager, want := range map[string]string{"apt": "keeps the old versions", "dnf": "keeps the old versions...glibc...no fallback"} {
 		h, root := &fakehost.Host{T: t}, t.TempDir()
 		h.Files(root + system.ConfigFile + "=package-manager: " + manager)
 		h.Says(UndoNote(root), want)

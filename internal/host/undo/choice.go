@@ -27,12 +27,16 @@ func (choice Choice) read(ctx context.Context, c system.Config) (k Kept, now dat
 	if err != nil || first < 0 {
 		return Kept{}, nil, err
 	}
+	var packages []keptPackage
 	for _, k := range all {
 		k.applyDoubts(c)
+		if k.belongsTo(patch) {
+			packages = append(packages, k.Packages...)
+		}
 	}
 	k = all[first]
 	k.Choice = choice
-	if now, err = openDatabase(ctx, c); err != nil || now == nil {
+	if now, err = openDatabase(ctx, c, packages); err != nil || now == nil {
 		return k, nil, err
 	}
 	kept := slices.DeleteFunc(slices.Clone(all), func(k Kept) bool { return !k.belongsTo(patch) || k.Copied.IsZero() })
@@ -84,7 +88,7 @@ func merged(all []Kept, patch string, now database) []keptPackage {
 	changedBy := map[string]string{} // the patch of the next change that is in effect
 	for _, k := range all {
 		for _, one := range k.Packages {
-			inEffect := versions[one.Name] == one.To
+			inEffect := versions.Has(one.PackageChange)
 			later, known := own[one.Name]
 			switch by := changedBy[one.Name]; {
 			case !k.belongsTo(patch):
@@ -132,6 +136,9 @@ func (k *Kept) limitToRound(ctx context.Context, now database) error {
 			optional = append(optional, one.Name)
 		}
 	}
+	optional = slices.DeleteFunc(optional, func(name string) bool { // this only saves questions
+		return slices.ContainsFunc(needed, func(other string) bool { return now.source(other) == now.source(name) })
+	})
 	stay, err := k.mostThatCanStay(ctx, now, stay, optional, needed)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/dnf"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/repack"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -37,9 +38,14 @@ type database interface {
 	simulate(ctx context.Context, p pkgmgr.Patch, changes []model.PackageChange) error
 }
 
-// openDatabase returns nil on a host whose packages cannot go back.
-func openDatabase(ctx context.Context, c system.Config) (database, error) {
-	if c.PackageManager == "dnf" || !disk.Exists(apt.DpkgStatus) {
+// openDatabase returns a database for the undo of some packages, or nil if the host has none.
+func openDatabase(ctx context.Context, c system.Config, packages []keptPackage) (database, error) {
+	if dnf.Chosen(c) {
+		db, err := readRPMDatabase(ctx, system.NamesOf(Kept{Packages: packages}.changes()))
+		db.noteDamage(ctx, packages)
+		return db, err
+	}
+	if !disk.Exists(apt.DpkgStatus) {
 		return nil, nil
 	}
 	return readDatabase(ctx)

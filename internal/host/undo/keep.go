@@ -38,10 +38,12 @@ func Keep(ctx context.Context, p pkgmgr.Patch, c system.Config, k Kept, changes 
 	if err := w.clear(); err != nil {
 		return err
 	}
+	keep := w.keep
 	if p.Manager != (apt.Manager{}) {
-		k.giveUp("there is no undo with dnf")
-	} else if len(k.Packages) > 0 {
-		if err := w.keep(ctx, c, programs); err != nil {
+		keep = rpmKeeper{Kept: k, patch: p, dir: w.dir}.keep
+	}
+	if len(k.Packages) > 0 {
+		if err := keep(ctx, c, programs); err != nil {
 			return fmt.Errorf("keep the old versions: %w", err)
 		}
 	}
@@ -91,7 +93,7 @@ func (w keeper) keep(ctx context.Context, c system.Config, programs []string) er
 		one.Stays, one.Doubt = whyUnsafe(one.PackageChange, files, running)
 	}
 	w.markTied(w.old.with(w.next))
-	w.fit()
+	w.fitInto(filepath.Dir(w.patch.Dir), w.size, w.space)
 	w.fetch(ctx)
 	modes := map[string]map[string]string{}
 	for _, one := range w.updates() {
@@ -110,7 +112,7 @@ func (w keeper) keep(ctx context.Context, c system.Config, programs []string) er
 		one.Manual = slices.Contains(strings.Fields(manual), one.Name)
 		os.Link(w.nextDeb(one.Name), w.dir+keptDebs+debName(w.next[one.Name])) // without it, the next patch has other sources
 	}
-	if err := w.reserve(); err != nil {
+	if err := w.reserve(w.dir, w.size); err != nil {
 		return err
 	}
 	w.applyDoubts(c)
@@ -177,16 +179,17 @@ func (w keeper) atHand(name string) string {
 
 func (w keeper) inArchive(name string) bool { return w.archived[name].Field("Filename") != "" }
 
-// fit gives up the largest packages until there is space for the others.
-func (w keeper) fit() {
-	size := func(one *keptPackage) int64 { return number(w.old[one.Name], "Installed-Size") }
+func (w keeper) size(one *keptPackage) int64 { return number(w.old[one.Name], "Installed-Size") << 10 }
+
+// fitInto gives up the largest packages until dir has the space for the others.
+func (k Kept) fitInto(dir string, size func(*keptPackage) int64, space func() int64) {
 	var why string
-	for len(w.going()) > 0 {
-		err := pkgmgr.CheckFree(filepath.Dir(w.patch.Dir), w.space(), "free some space")
+	for len(k.going()) > 0 {
+		err := pkgmgr.CheckFree(dir, space(), "free some space")
 		if err == nil {
 			return
 		}
-		largest := slices.MaxFunc(w.going(), func(a, b *keptPackage) int { return cmp.Compare(size(a), size(b)) })
+		largest := slices.MaxFunc(k.going(), func(a, b *keptPackage) int { return cmp.Compare(size(a), size(b)) })
 		why = cmp.Or(why, "with their old versions, "+err.Error())
 		largest.Stays = why
 	}
@@ -212,7 +215,7 @@ func (w keeper) space() int64 {
 			size += number(w.next[one.Name], "Size")
 		}
 	}
-	for _, reserved := range w.reserves() {
+	for _, reserved := range w.reserves(w.size) {
 		size += reserved
 	}
 	return size + largest + apt.SpareSpace

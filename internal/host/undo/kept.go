@@ -16,6 +16,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/dnf"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/repack"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -69,10 +70,11 @@ type keptPackage struct {
 	Doubt     string      `json:"doubt,omitempty"`   // see whyUnsafe
 	Secured   bool        `json:"secured,omitempty"` // it could go back, but for its own or another's Doubt
 	Old       deb.Package `json:"old,omitzero"`
-	File      string      `json:"file,omitempty"` // the old deb, below the directory
+	File      string      `json:"file,omitempty"` // the old deb or rpm, below the directory
 	Digest    []byte      `json:"digest,omitempty"`
 	Manual    bool        `json:"manual,omitempty"` // apt's mark
 	Conffiles []string    `json:"conffiles,omitempty"`
+	Successor string      `json:"successor,omitempty"` // the rpm that obsoletes it
 
 	Dir keptDir `json:"dir,omitempty"` // of the installation that has replaced the old version
 }
@@ -109,7 +111,11 @@ func keptState(p pkgmgr.Patch, c system.Config) string {
 	if info, err := os.Stat(apt.DpkgStatus); err == nil {
 		changed = info.ModTime()
 	}
-	return fmt.Sprint(changed.UnixNano(), c.UndoAnySeries) + strings.Join(slices.Concat(c.UndoExclude, p.Barred()), " ")
+	state := fmt.Sprint(changed.UnixNano(), c.UndoAnySeries)
+	if dnf.Chosen(c) {
+		state += dnf.DatabaseKey()
+	}
+	return state + strings.Join(slices.Concat(c.UndoExclude, p.Barred()), " ")
 }
 
 // Prepared returns the way back from a patch that has not begun, and whether it still fits the host.
@@ -148,12 +154,6 @@ func (k Kept) dirs() (all []keptDir) {
 		}
 	}
 	return all
-}
-
-func (k Kept) giveUp(why string) {
-	for _, one := range k.going() {
-		one.Stays = why
-	}
 }
 
 // entries holds packages by apt's names.
@@ -210,7 +210,7 @@ func (k *Kept) narrow(ctx context.Context, c system.Config, now database) (old [
 		case now.whyHeld(one) != "":
 			one.Stays = now.whyHeld(one)
 		case one.File != "" && !disk.Exists(one.Dir.file(one.File)):
-			one.Stays = "the old deb is no longer in " + one.Dir.file("")
+			one.Stays = "the old " + strings.TrimPrefix(filepath.Ext(one.File), ".") + " is no longer in " + one.Dir.file("")
 		}
 		changed = append(changed, one)
 	}
@@ -236,7 +236,8 @@ func Status(ctx context.Context, c system.Config) (s model.UndoStatus, err error
 		s.Packages = append(s.Packages, one.PackageChange)
 	}
 	debs, _ := filepath.Glob(KeptDir + "*/*/*.deb") // the pattern is valid
-	for _, file := range debs {
+	rpms, _ := filepath.Glob(KeptDir + "*" + keptRPMs + "*")
+	for _, file := range append(debs, rpms...) {
 		s.Bytes += disk.LargestFile(file)
 	}
 	return s, nil

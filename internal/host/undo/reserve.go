@@ -34,21 +34,21 @@ const (
 	renewReserveScript = `fallocate --length $((${reserved:-0} * 3 / 4)) ` + KeptDir + dpkgReserve + ` || rm -f ` + KeptDir + dpkgReserve
 )
 
-// reserves returns the size of each file.
-func (w keeper) reserves() map[string]int64 {
+// reserves returns the size of each file. size returns the installed size of an old version.
+func (k Kept) reserves(size func(*keptPackage) int64) map[string]int64 {
 	var largest int64
-	for _, one := range w.updates() {
-		largest = max(largest, number(w.old[one.Name], "Installed-Size")<<10)
+	for _, one := range k.updates() {
+		largest = max(largest, size(one))
 	}
 	return map[string]int64{recordsReserve: recordsSpace, dpkgReserve: dpkgSpace + largest}
 }
 
-func (w keeper) reserve() error {
-	if w.Run == "" || len(w.going()) == 0 {
+func (k Kept) reserve(dir string, size func(*keptPackage) int64) error {
+	if k.Run == "" || len(k.going()) == 0 {
 		return nil
 	}
-	for name, size := range w.reserves() {
-		if err := allocate(w.dir+name, size); err != nil {
+	for name, bytes := range k.reserves(size) {
+		if err := allocate(dir+name, bytes); err != nil {
 			return fmt.Errorf("reserve the space for an undo: %w", err)
 		}
 	}

@@ -1,4 +1,4 @@
-// Package undo keeps the old debs and configuration of a patch, and resolves the patch that takes it back.
+// Package undo keeps the old packages and configuration of a patch, and resolves the patch that takes it back.
 package undo
 
 import (
@@ -22,10 +22,10 @@ import (
 )
 
 // manager is the Manager of a patch that installs the versions in KeptDir.
-type manager struct{ apt.Manager }
+type manager struct{ pkgmgr.Manager }
 
 // Patch returns p as a patch that takes the host's last patch back.
-func Patch(p pkgmgr.Patch) pkgmgr.Patch { return pkgmgr.Patch{Dir: p.Dir, Manager: manager{}} }
+func Patch(p pkgmgr.Patch) pkgmgr.Patch { return pkgmgr.Patch{Dir: p.Dir, Manager: manager{p.Manager}} }
 
 // ResolvedFrom returns the way back that an undo was resolved from.
 func ResolvedFrom(p pkgmgr.Patch) (Kept, error) { return readJSON[Kept](p.File(pkgmgr.UndoRecord)) }
@@ -76,20 +76,30 @@ func (k Kept) reversed() (changes []model.PackageChange) {
 	for _, one := range k.going() {
 		change := one.PackageChange
 		change.From, change.To = one.To, cmp.Or(one.From, model.PackageRemoved)
+		if one.To == pkgmgr.Replaced {
+			change.From = ""
+		}
 		changes = append(changes, change)
 	}
 	return changes
+}
+
+func (one keptPackage) checkDigest() error {
+	file := one.Dir.file(one.File)
+	if digest, _, err := disk.HashFile(file); err != nil || !bytes.Equal(digest, one.Digest) {
+		return fmt.Errorf("%s is damaged: delete it, and `theseus host undo` takes the other packages back", file)
+	}
+	return nil
 }
 
 // offerOld makes the old debs the only source of the patch's apt.
 func offerOld(ctx context.Context, p pkgmgr.Patch, c system.Config, k Kept) error {
 	debs := map[string]string{}
 	for _, one := range k.updates() {
-		file := one.Dir.file(one.File)
-		if digest, _, err := disk.HashFile(file); err != nil || !bytes.Equal(digest, one.Digest) {
-			return fmt.Errorf("%s is damaged: delete it, and `theseus host undo` takes the other packages back", file)
+		if err := one.checkDigest(); err != nil {
+			return err
 		}
-		debs[one.Name] = file
+		debs[one.Name] = one.Dir.file(one.File)
 	}
 	if err := gatherModes(p, k); err != nil {
 		return err
@@ -188,7 +198,8 @@ func CheckStillKept(p pkgmgr.Patch) error {
 		return err
 	}
 	if last.Run != own.Run || !last.Copied.Equal(own.Copied) || !disk.Exists(KeptDir) {
-		return errors.New(KeptDir + " no longer holds the patch that this undo takes back: check the packages with `dpkg --audit`")
+		return errors.New(KeptDir + " no longer holds the patch that this undo takes back: check the packages with `dpkg --audit` " +
+			"or `dnf check`")
 	}
 	return nil
 }
@@ -201,7 +212,9 @@ xargs -r -d '\n' -a units systemctl reset-failed --
 mend() { case $(dpkg-query --show --showformat='${Status}' "$1") in *reinstreq* | *half-installed) dpkg --unpack "$2" ;; esac; }
 %s
 ` + renewReserveScript + `
-[ ! -s units ] || { systemctl daemon-reload; xargs -d '\n' -a units timeout 300 systemctl restart --; }
+` + restartUnitsScript
+
+const restartUnitsScript = `[ ! -s units ] || { systemctl daemon-reload; xargs -d '\n' -a units timeout 300 systemctl restart --; }
 `
 
 func writeUndoScript(p pkgmgr.Patch, k Kept, now entries) error {

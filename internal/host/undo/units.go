@@ -17,7 +17,7 @@ var unitFile = lazyregexp.New(`/systemd/system/[^/@]+\.(service|socket|timer|pat
 const retireFunction = `retire() {
 	timeout 300 systemctl disable --now -- "$1"
 	systemctl reset-failed -- "$1"
-	DPKG_MAINTSCRIPT_PACKAGE=theseus deb-systemd-helper purge "$1"
+	! command -v deb-systemd-helper >/dev/null || DPKG_MAINTSCRIPT_PACKAGE=theseus deb-systemd-helper purge "$1"
 }
 `
 
