@@ -169,6 +169,8 @@ type Needs struct {
 	Blocked    []string              `json:"blocked,omitempty"`    // the frozen updates that it no longer installs
 	Withheld   []string              `json:"withheld,omitempty"`   // those in Blocked and Frozen.LeftOut that are withheld
 	WayBack    *WayBack              `json:"way-back,omitempty"`   // nil if the patch keeps no old versions
+	// Downgrades holds, for those in Changed that `dnf downgrade` could take back, its argument. It is empty with apt.
+	Downgrades map[string]string `json:"downgrades,omitempty"`
 
 	// Locked and Inhibited name a process that would delay an installation or a reboot.
 	Locked    string `json:"locked,omitempty"`

@@ -6,9 +6,11 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/dnf"
 	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/attempt"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -116,6 +118,9 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 	case p.Begun():
 		n.Installing = installing
 		n.Changed, err = p.Changed(ctx, f.Packages)
+		if p.Manager == (dnf.Manager{}) { // that of an undo differs
+			n.Downgrades = undo.Downgrades(n.Changed)
+		}
 		if err != nil || !p.Succeeded() {
 			return n, err
 		}

@@ -81,6 +81,19 @@ func TestPatch_BreaksService(t *testing.T) {
 	})
 }
 
+func TestPatch_NamesDowngrade(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.host("n2").system.alter = func(n *host.Needs) error {
+			n.Downgrades = map[string]string{"libc6": "libc6-1"}
+			return nil
+		}
+		w.at("n2 patch", func() { w.host("n2").sick = true })
+		w.runOnHosts(patchHosts)
+		w.wait(time.Minute)
+		w.expectRow("n2", model.StepFailed, "`sudo dnf downgrade libc6-1`")
+	})
+}
+
 // A turn that fails before its health check leaves the result of a probe from before the stop.
 func TestPatch_EarlyFailureKeepsBrokenServiceDrained(t *testing.T) {
 	inWorld(t, 3, func(w *world) {

@@ -172,7 +172,7 @@ func (t *turn) Undo(ctx context.Context, cause error) error {
 		if len(t.Journal.OldFiles) > 0 {
 			reason += "; other units were restarted for a new " + natural.List(t.Journal.OldFiles, hostrun.Few)
 		}
-		reason += describeChanges(t.order, t.work.Packages) + undone
+		reason += describeChanges(t.order, t.work.Packages) + undone + describeDowngrade(t.work, t.downgrades(ctx))
 	}
 	return step.Ending{To: model.StepFailed, Reason: reason}
 }

@@ -1,0 +1,19 @@
+package undo
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestDowngrades(t *testing.T) {
+	var changes []model.PackageChange
+	for _, words := range []string{"lib:i686 1:1-1 1:2-1", "glibc 2.34-1 2.34-2", "kernel-modules 1-1 2-1", "etcd 3.4.1-1 3.5.1-1",
+		"old 1-1 (replaced)", "new  1-1"} {
+		f := strings.Split(words, " ")
+		changes = append(changes, model.PackageChange{Name: f[0], From: f[1], To: f[2]})
+	}
+	fakehost.DeepEqual(t, Downgrades(changes), map[string]string{"lib:i686": "lib-1:1-1.i686", "glibc": "glibc-2.34-1"})
+}
