@@ -10,33 +10,17 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// dnfDownload fetches Debian's dnf and the tools for rpms, with the dependencies that a host lacks.
-const dnfDownload = `mkdir -p tools/partial
-apt-get install --quiet --yes --download-only --no-install-recommends -o Dir::State::status="$ROOT/var/lib/dpkg/status" -o Dir::Cache::archives="$PWD/tools" \
-	-o Debug::NoLocking=true -o APT::Sandbox::User=root dnf dnf-plugins-core createrepo-c rpm file`
-
-const hostSettings = "/etc/theseus/host.yaml"
-
 // The repositories are served over HTTP, so that the hosts really download.
 func TestPatch_PackageManagers(t *testing.T) {
 	t.Parallel()
 	l := newHostLab(t, crash100)
-	ctx := testContext(t)
-	must[string](t)(lab.Output(ctx, l.Shared, l.aptEnv(), "sh", "-ec", dnfDownload))
-	check(t, l.Each(ctx, "apt-get install -y -qq /share/tools/*.deb; echo 'deb [trusted=yes] http://n1:8000/apt ./' > /etc/apt/sources.list"))
+	l.installDnf()
+	l.onEach("echo 'deb [trusted=yes] http://n1:8000/apt ./' > /etc/apt/sources.list")
 	l.serveRepositories()
 	l.step("apt leaves out", checkAptLeavesOut)
 	l.step("apt refuses", checkAptRefuses)
 	l.step("apt security", checkAptSecurity)
 	l.step("dnf", checkDnf)
-}
-
-func (l hostLab) serveRepositories() {
-	l.on(l.Hosts[0], "systemd-run --collect --unit repositories python3 -m http.server --directory /share 8000")
-	l.await("the repositories", func() (bool, error) {
-		_, err := l.Hosts[0].Run(testContext(l.t), `python3 -c 'import urllib.request as r; r.urlopen("http://127.0.0.1:8000")'`)
-		return err == nil, err
-	})
 }
 
 // patchWithoutRepository patches the first host, and the others after the repository has gone.
@@ -105,11 +89,9 @@ createrepo_c --quiet /share/rpms
 echo '<updates><update type="security"><id>S-1</id><pkglist><collection><package name="notes" version="2" release="1.el9" epoch="0" arch="'$(uname -m)'"/></collection></pkglist></update></updates>' > /tmp/updateinfo.xml
 modifyrepo_c /tmp/updateinfo.xml /share/rpms/repodata`
 
-const dnfSetUp = `mkdir -p /etc/rpm /etc/dnf/vars /etc/yum.repos.d
-echo '%_dbpath /var/lib/rpm' > /etc/rpm/macros; echo 9 > /etc/dnf/vars/releasever; printf '[main]\nenabled=0\n' > /etc/dnf/plugins/local.conf
+const dnfSetUp = dnfSettings + `
 printf '[lab]\nname=lab\nbaseurl=http://n1:8000/rpms\ngpgcheck=0\nexcludepkgs=pinned-2*\n' > /etc/yum.repos.d/lab.repo
-dnf --quiet --assumeyes install kv-1 notes-1 pinned-1; systemctl restart kv
-echo 'package-manager: dnf' > ` + hostSettings
+dnf --quiet --assumeyes install kv-1 notes-1 pinned-1; systemctl restart kv`
 
 func checkDnf(t *testing.T, l hostLab) {
 	l.on(l.Hosts[0], rpmRepository)

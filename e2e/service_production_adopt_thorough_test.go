@@ -36,9 +36,3 @@ func (l productionLab) upgradeAdopted(unit string, options ...string) {
 	l.theseus(0, "system upgrade "+l.shared("build/service.zip")+" --probation 1s --soak 0s "+strings.Join(options, " "))
 	l.wantRestarted(unit, before)
 }
-
-// aptEnv returns the environment in which this machine downloads packages for the hosts.
-func (l hostLab) aptEnv() []string {
-	ctx := testContext(l.t)
-	return must[[]string](l.t)(lab.AptEnv(ctx, must[string](l.t)(builder.HostRoot(ctx))))
-}
