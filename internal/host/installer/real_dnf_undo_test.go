@@ -111,7 +111,9 @@ func TestRealDnfUndo_Packages(t *testing.T) {
 		"added, renamed and moved": {old: `pkg app 1 'file /var/opt/moved 1'; pkg old 1 'file /var/opt/both 1'`,
 			next: `pkg app 2 'field "Requires: new"'; pkg new 1 'field "Requires: app = 2"; file /var/opt/moved 2'
 				pkg heir 2 'field "Obsoletes: old < 2"; file /var/opt/both 2'`},
-		"failed scriptlets": {next: `pkg app 2 'section post false; section preun false'`, fails: "POSTIN",
+		"failed scriptlets": {fails: "POSTIN",
+			next: `pkg app 2 'field "Requires: new, more"; section post false; section preun false'
+				pkg new 1 'section preun false'; pkg more 1`,
 			meanwhile: "echo localpkg_gpgcheck=1 >>/etc/dnf/dnf.conf"},
 		"module": {old: "v=1; " + inModule, next: "v=2; " + inModule,
 			setUp: "createrepo_c /var/repo; echo module_platform_id=platform:el9 >>/etc/dnf/dnf.conf; dnf -y module enable app:1"},

@@ -27,10 +27,11 @@ sync --file-system / /usr /var /opt
 
 // rpmFunctions are the shell functions for rpmScript. rpm keeps a version whose preun scriptlet fails, so the second attempt
 // does without that. It moves an edited configuration file to FILE.rpmsave, unless the package has marked it as noreplace.
-const rpmFunctions = `transact() { rpm "$@" || { echo 'trying again without the preun scriptlets'; rpm --nopreun "$@"; } || finish rpm; }
+const rpmFunctions = `twice() { skip=; "$@" || { echo 'trying again without the preun scriptlets'; skip=--nopreun; "$@"; } || finish rpm; }
+upgrade() { rpm $skip --verbose "$@"; }
 erase() {
 	set -- $(for build; do ! rpm --quiet --query "$build" || echo "$build"; done)
-	[ $# = 0 ] || transact --erase "$@"
+	[ $# = 0 ] || rpm $skip --erase "$@"
 }
 note_untouched() { [ -e noted ] || [ "$([ ! -f "$1" ] || md5sum <"$1" | cut -c -32)" != "$2" ] || echo "$1" >>untouched; }
 end_notes() { [ -e noted ] || { touch untouched && sync untouched && touch noted && sync noted .; } || finish "the list of files"; }
@@ -81,9 +82,9 @@ func transactionLines(files []string, removals []dnf.Header) (lines string) {
 		options = append(options, "--nodeps", "--replacefiles")
 	}
 	if len(files) > 0 {
-		lines = "transact --verbose " + pkgmgr.Quoted(append(options, files...)) + "\n"
+		lines = "twice upgrade " + pkgmgr.Quoted(append(options, files...)) + "\n"
 	}
-	return lines + "erase " + pkgmgr.Quoted(labels) + "\n"
+	return lines + "twice erase " + pkgmgr.Quoted(labels) + "\n"
 }
 
 // configLines returns the shell lines to run before and after the downgrade. They put back the configuration files that the patch
