@@ -55,7 +55,7 @@ func TestRealInstall_WayBackDeleted(t *testing.T) {
 	onRealHosts(t, apt.Manager{}, map[string]string{"all": undo.KeptDir, "one deb": undo.KeptDir + keptRepack + "*"}, func(h *realHost, deleted string) {
 		h.setUpUndo(undoStory{})
 		h.patchKeeping(undoStory{next: "deb app 2"})
-		back := undo.Patch(pkgmgr.Patch{Dir: system.PatchDir + "/undo"})
+		back := undo.Patch(pkgmgr.Patch{Dir: system.PatchDir + "/undo", Manager: h.patch.Manager})
 		h.Files(back.Dir + "/")
 		changes, _, err := undo.Resolve(h.Context(), back, h.config, undo.Choice{})
 		h.Check(err)
