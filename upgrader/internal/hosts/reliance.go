@@ -73,6 +73,7 @@ type bakeBasis struct {
 	probes, logins    []string // services
 	alerts            []string // sources
 	tested, untested  []string // hosts with and without an own test
+	failing           []string // hosts whose own test fails
 	unread, unreached []string // hosts whose host.yaml is unknown, and those that did not answer
 }
 
@@ -85,6 +86,8 @@ func (b *bakeBasis) addHost(m model.Member, answers map[string]inventory.Tests) 
 	switch {
 	case !answered:
 		b.unreached = append(b.unreached, m.Name)
+	case tests.OwnFails:
+		b.failing = append(b.failing, m.Name)
 	case tests.Own == model.NeedYes:
 		b.tested = append(b.tested, m.Name)
 	case tests.Own == model.NeedNo:
@@ -118,6 +121,9 @@ func (b bakeBasis) String() string {
 	}
 	if len(lacks) > 0 {
 		parts = append(parts, "it lacks "+strings.Join(lacks, ", "))
+	}
+	if len(b.failing) > 0 {
+		parts = append(parts, "the own test fails on "+list(b.failing))
 	}
 	if len(b.unread) > 0 {
 		parts = append(parts, "an own test is unknown on "+list(b.unread)+", where theseusd cannot read host.yaml")

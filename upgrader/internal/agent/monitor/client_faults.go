@@ -114,6 +114,29 @@ func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed c
 	return failed, err
 }
 
+// WorkingChecks returns the client checks of an instance that passed when they last ran. It first reviews them, unless the instance is
+// unhealthy or its host is out.
+func (mon *Monitor) WorkingChecks(ctx context.Context, service string) (working clientcheck.List, err error) {
+	p, err := mon.Ledger().Look()
+	if err != nil {
+		return nil, err
+	}
+	ctx = context.WithoutCancel(ctx) // a refused password must be remembered
+	if _, out := p.Estate().Of(mon.Self.ID); !out && mon.WasHealthy(service) {
+		if _, err := mon.reviewClients(ctx, service); err != nil {
+			return nil, err
+		}
+	}
+	err = mon.withClients(ctx, service, func(_ host.Service, j *journal.Clients) error {
+		working = j.Worked.Where(func(c clientcheck.Check) bool {
+			_, hasFailed := mon.instance(service).clients.failures[c.Name()]
+			return !hasFailed
+		})
+		return nil
+	})
+	return working, err
+}
+
 func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[string]string, error) {
 	p, err := mon.Ledger().Look()
 	if err != nil {

@@ -6,13 +6,14 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
-	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 )
 
 // pathHostTests asks a member for its Tests.
@@ -20,20 +21,28 @@ const pathHostTests = "/host/tests"
 
 // Tests says what can notice a bad update on a host, besides the probes of its services.
 type Tests struct {
-	Logins []string   // the services at which a client check has logged in
+	Logins []string   // the services at which a client check logs in
 	Own    model.Need // whether host.yaml has the command healthy
+	// OwnFails is set if that command fails now.
+	OwnFails bool
 }
 
-// answerTests reads only files. So it is no load, and it answers during an installation.
-func (w *Watcher) answerTests(context.Context, struct{}) (Tests, error) {
+// testsLimit is how long an operator waits for the checks of a host.
+const testsLimit = 15 * time.Second
+
+// answerTests repeats the checks whose results are old, since one that fails before a turn does not count in it.
+func (w *Watcher) answerTests(ctx context.Context, _ struct{}) (Tests, error) {
 	tests := Tests{Own: ownTest(w.ServiceRoot + system.ConfigFile)}
+	if tests.Own != model.NeedNo {
+		tests.OwnFails = w.monitor.ReviewOwnTest(ctx, monitor.FreshPolls) != ""
+	}
 	instances, _ := w.monitor.Instances()
 	for _, in := range instances {
-		checks, err := w.Journals().ReadClients(in.Service)
+		checks, err := w.monitor.WorkingChecks(ctx, in.Service)
 		if err != nil {
 			return tests, err
 		}
-		if slices.ContainsFunc(checks.Worked, isLogin) {
+		if slices.ContainsFunc(checks, isLogin) {
 			tests.Logins = append(tests.Logins, in.Service)
 		}
 	}
@@ -65,7 +74,7 @@ func ownTest(file string) model.Need {
 
 // Tests asks some members for their Tests. Members that do not answer, or have an older release, are missing.
 func (w *Watcher) Tests(ctx context.Context, members map[string]model.Member) map[string]Tests {
-	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	ctx, cancel := context.WithTimeout(ctx, testsLimit)
 	defer cancel()
 	return local.AskAll(members, func(id string) (tests Tests, answered bool) {
 		err := w.Cluster.Call(ctx, id, pathHostTests, struct{}{}, &tests)
