@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -28,9 +29,6 @@ func (k answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) in
 	return usual
 }
 
-// OwnTest stands in HostWork.Unserved for the healthy command of host.yaml. No service can have that name.
-const OwnTest = "the host's own test"
-
 // asClientsSee returns a host's instances. Those that have lost a client check count as unhealthy, whatever the cause, and a lost
 // own test counts as one more.
 func asClientsSee(s spec.Survey, row model.Progress) []model.Instance {
@@ -41,8 +39,8 @@ func asClientsSee(s spec.Survey, row model.Progress) []model.Instance {
 	for i, in := range all {
 		all[i].Healthy = in.Healthy && !slices.Contains(row.Host.Unserved, in.Service)
 	}
-	if slices.Contains(row.Host.Unserved, OwnTest) {
-		all = append(all, model.Instance{Service: OwnTest})
+	if slices.Contains(row.Host.Unserved, clientcheck.OwnTest) {
+		all = append(all, model.Instance{Service: clientcheck.OwnTest})
 	}
 	return all
 }

@@ -18,6 +18,8 @@ const (
 	SelectionKey = "THESEUS_CHECKS"
 	// SkipKey is the key of the env file that lists the targets to leave out, or is "all".
 	SkipKey = "SKIP_CLIENT_CHECKS"
+	// OwnTest stands among the names of services for the healthy command of host.yaml. No service can have that name.
+	OwnTest = "the host's own test"
 	// Max is the highest number of checks of one instance.
 	Max = 256
 )

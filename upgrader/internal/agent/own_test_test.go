@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -135,5 +136,21 @@ func TestOwnTest_BetweenRuns(t *testing.T) {
 		broken = true
 		w.wait(5 * time.Second)
 		w.expectText("warnings of a full list", strings.Join(w.statuses()["n2"].Warnings, ";"), "psql has failed")
+	})
+}
+
+// A bake cannot rely on a login that fails before its turn.
+func TestTests_CountOnlyWhatPasses(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		broken := false
+		w.failLogin("n2", clientcheck.Refused, func() bool { return broken })
+		logins := func() string {
+			w.wait(2 * time.Minute)
+			all := w.host("n1").current.agent.Inventory.Tests(w.t.Context(), w.picture.Members)
+			return strings.Join(all["n2"].Logins, " ")
+		}
+		expect(w, "logins", logins(), "db")
+		broken = true
+		expect(w, "logins with a wrong password", logins(), "")
 	})
 }

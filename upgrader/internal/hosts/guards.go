@@ -134,32 +134,35 @@ func (c guardChange) compareVersions() {
 	c.warn(model.SectionWithheld, "", text)
 }
 
-// lostBlackout finds the first part of a blackout's remaining time in which no blackout holds a host any more.
+// lostBlackout finds the parts of a blackout's remaining time in which no blackout holds a host any more.
 func (c guardChange) lostBlackout(old hold.Blackout) hostLosses {
 	later := slices.Clone(c.after.Holds.Blackouts)
 	slices.SortFunc(later, func(a, b hold.Blackout) int { return timetext.Stored(a.From).Compare(timetext.Stored(b.From)) })
+	end := timetext.Stored(old.Until)
 	return func(id string) []string {
+		var gaps []string
 		from := slices.MaxFunc([]time.Time{c.now, timetext.Stored(old.From)}, time.Time.Compare)
-		until := timetext.Stored(old.Until)
+		noteGap := func(until time.Time) {
+			begin := stamp(from)
+			if from.Equal(c.now) {
+				begin = "now"
+			}
+			if until.After(from) {
+				gaps = append(gaps, "between "+begin+" and "+stamp(until))
+			}
+		}
 		for _, b := range later {
-			if !matches(c.after.Picture, b.On, id) {
+			if !matches(c.after.Picture, b.On, id) || b.State(from) == model.BlackoutEnded {
 				continue
 			}
-			switch b.State(from) {
-			case model.BlackoutActive:
-				from = timetext.Stored(b.Until)
-			case model.BlackoutPlanned:
-				until = slices.MinFunc([]time.Time{until, timetext.Stored(b.From)}, time.Time.Compare)
-			}
+			noteGap(slices.MinFunc([]time.Time{end, timetext.Stored(b.From)}, time.Time.Compare))
+			from = timetext.Stored(b.Until)
 		}
-		if !until.After(from) {
+		noteGap(end)
+		if len(gaps) == 0 {
 			return nil
 		}
-		begin := stamp(from)
-		if from.Equal(c.now) {
-			begin = "now"
-		}
-		return []string{"it will no longer hold HOSTS between " + begin + " and " + stamp(until)}
+		return []string{"it will no longer hold HOSTS " + strings.Join(gaps, ", nor ")}
 	}
 }
 

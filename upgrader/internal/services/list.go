@@ -7,10 +7,10 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -44,7 +44,7 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 				one = describe(m, *fresh)
 				one.Healthy, one.Leader, one.Reason = fresh.Healthy, fresh.Leader, fresh.Reason
 				one.ClientFault = faults[in.Service]
-				one.OwnTestFault = faults[monitor.OwnTestKey]
+				one.OwnTestFault = faults[clientcheck.OwnTest]
 			}
 			one.InMaintenance = p.MaintenanceOf(m.ID) != nil
 			one.Cluster = in.Cluster

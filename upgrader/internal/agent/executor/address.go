@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -41,7 +41,7 @@ func (o *Outage) compareAfterMove(ctx context.Context, service string, tested []
 	if !step.IsFailure(err) {
 		return err
 	}
-	if o.awaitsUndo(o.Self.ID, service) || o.awaitsUndo(o.Self.ID, hostrun.OwnTest) { // the other hosts may have the same build
+	if o.awaitsUndo(o.Self.ID, service) || o.awaitsUndo(o.Self.ID, clientcheck.OwnTest) { // the other hosts may have the same build
 		return o.warn(ctx, service+" is undone although "+err.Error())
 	}
 	return o.excuse(ctx, service, fmt.Errorf("clients were served until another host took the virtual address, but then %w", err))

@@ -15,11 +15,8 @@ import (
 // This file tells an operator between runs which client checks have worked, and fail now. Only a question repeats them, so an idle
 // host pays nothing. They leave the instance healthy, because a person may have changed a password.
 
-// pathClientFaults asks a member for the descriptions of such checks, by service.
+// pathClientFaults asks a member for the descriptions of such checks, by service, and for the failure of clientcheck.OwnTest.
 const pathClientFaults = "/service/client-faults"
-
-// OwnTestKey stands among them for the host's own test. No service can have that name.
-const OwnTestKey = ""
 
 const (
 	// reviewPolls is how long a passed check is trusted, in units of Config.Poll.
@@ -146,7 +143,7 @@ func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[str
 		return nil, nil
 	}
 	ctx = context.WithoutCancel(ctx) // a refused password must be remembered; the checks have their own limit
-	healthy := map[string]bool{OwnTestKey: true}
+	healthy := map[string]bool{clientcheck.OwnTest: true}
 	all, _ := mon.Instances()
 	for _, in := range all {
 		if in.Healthy {
@@ -154,7 +151,7 @@ func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[str
 		}
 	}
 	return local.AskAll(healthy, func(service string) (string, bool) {
-		if service == OwnTestKey {
+		if service == clientcheck.OwnTest {
 			failure := mon.ReviewOwnTest(ctx, reviewPolls)
 			return failure, failure != ""
 		}

@@ -41,7 +41,7 @@ func (a *Agent) verifyServices(ctx context.Context, up *model.Upgrade) error {
 	return err
 }
 
-// unservedSincePatch returns the services that have stopped serving since a patch, and hostrun.OwnTest if that is lost, so that the
+// unservedSincePatch returns the services that have stopped serving since a patch, and clientcheck.OwnTest if that is lost, so that the
 // undo begins with them. As in a bake, only an instance's own failure makes it unhealthy. A dry run changes nothing.
 func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dryRun bool) ([]string, error) {
 	if order.UndoOf == "" { // only the undo of a run accepts unhealthy hosts by itself
@@ -57,7 +57,7 @@ func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dry
 	}
 	failure, err := a.monitor.LostOwnTest(ctx, order.UndoOf)
 	if failure != "" {
-		unserved = append(unserved, hostrun.OwnTest)
+		unserved = append(unserved, clientcheck.OwnTest)
 	}
 	return unserved, err
 }

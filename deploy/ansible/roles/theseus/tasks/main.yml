@@ -5,7 +5,8 @@
   failed_when: false
 
 - name: Install the deb or the rpm
-  ansible.builtin.include_tasks: "{{ 'rpm' if theseus_rpms.rc == 0 else 'deb' }}.yml"
+  ansible.builtin.include_tasks:
+    file: "{{ 'rpm' if theseus_rpms.rc == 0 else 'deb' }}.yml"
 
 - name: Install the key that packages are signed with
   ansible.builtin.copy:
