@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -53,14 +54,10 @@ func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 // awaitedFirstHost says why a host that follows must wait for a turn of another run, or returns "". That turn has taken a
 // first host out, or may explain its unhealthy service. Only its end shows whether the first host is ill.
 func awaitedFirstHost(u *model.Upgrade, e lease.Estate, follower string) string {
-	first := u.Options.First
-	if slices.Contains(first, follower) {
+	if slices.Contains(u.Options.First, follower) {
 		return ""
 	}
-	if order := u.Archive.Hosts; order != nil && order.Scheduled != nil {
-		first = slices.Concat(first, order.Scheduled.First) // those of a catch-up take no part in it
-	}
-	for _, id := range first {
+	for _, id := range slices.Concat(u.Options.First, kind.Of(u).EarlierFirst(u.Archive)) {
 		for _, l := range e.Leases() {
 			if l.Run == nil || l.Run.ID == u.ID {
 				continue

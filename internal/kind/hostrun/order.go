@@ -82,3 +82,11 @@ func unhealthyRanks(row model.Progress, instances []model.Instance) model.Progre
 	}
 	return model.Progress{Ranks: ranks}
 }
+
+// EarlierFirst returns the first hosts of a schedule, which a catch-up leaves out.
+func (answers) EarlierFirst(a model.Archive) []string {
+	if a.Hosts == nil || a.Hosts.Scheduled == nil {
+		return nil
+	}
+	return a.Hosts.Scheduled.First
+}

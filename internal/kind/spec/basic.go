@@ -30,6 +30,8 @@ func (Basic) Refuses(_ model.Archive, _ map[string]model.Member, option, _ strin
 	return "", ""
 }
 
+func (Basic) EarlierFirst(model.Archive) []string { return nil }
+
 func (Basic) Order(_ *model.Upgrade, s Survey, a, b model.Progress) int {
 	return cmp.Or(s.ByRole(a.ID, b.ID), ByRank(a, b))
 }

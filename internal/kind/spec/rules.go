@@ -22,6 +22,8 @@ type Rules interface {
 
 	// Only returns the IDs of the hosts that a run with the trait TakesHost is limited to, or nil for all.
 	Only(a model.Archive) []string
+	// EarlierFirst returns the IDs of the first hosts that have proven a run's versions without taking part in it.
+	EarlierFirst(a model.Archive) []string
 	// Order compares two waiting hosts; the lower goes first. With the trait RestartsMember the quorum sets the order.
 	Order(up *model.Upgrade, s Survey, a, b model.Progress) int
 	// Idle reports whether a host's checks have found nothing to do, so that it needs no turn.
