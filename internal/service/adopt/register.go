@@ -21,6 +21,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
 )
@@ -105,6 +106,10 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 		}
 		p.AddUnit(now)
 	}
+	tooOld := recipes.TooOld(recipes.Of(m), p.Version)
+	if tooOld != "" && !s.IsRegistered() {
+		return p, nil, host.Refused("%s cannot be registered: %s; upgrade it, or register it with a manifest of your own", m.Name, tooOld)
+	}
 	why := cmp.Or(p.Reason, p.NoVersion)
 	if why == "" {
 		why = r.runner.Run(ctx, m, manifest.Check, "THESEUS_NEW="+s.Root).Failure
@@ -119,6 +124,9 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 		return p, nil, host.Refused("%s fails its probes: %s. Its commands read addresses and passwords from %s", m.Name, why, s.EnvFile())
 	}
 	warnings = append(shell.EnvWarnings(s.EnvFile()), missing...)
+	if tooOld != "" {
+		warnings = append(warnings, tooOld)
+	}
 	warnings = append(warnings, r.runner.DrainWarnings(ctx, m)...)
 	if failure := r.runner.Run(ctx, m, manifest.SafeToStop).Failure; failure != "" {
 		warnings = append(warnings, m.Name+" could not spare this instance now: "+failure)

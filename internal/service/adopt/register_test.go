@@ -46,6 +46,22 @@ func TestRegistration_OfUnit(t *testing.T) {
 	})
 }
 
+func TestRegistration_TooOld(t *testing.T) {
+	const text = "unit: app.service\nrunning-version: echo 5.0.3\nhealthy: 'true # theseus recipe redis healthy'"
+	const tooOld = "is for Redis 6.0 and later, and this instance runs 5.0.3"
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeCommands(h)
+		h.Unit(AppUnit, nil)
+		r := Must(PlanRegistration(h.Context(), "", "n1", Must(manifest.ParseRegistered([]byte(text), "app", nil))))
+		_, _, err := r.Try(h.Context())
+		h.Fails(err, tooOld)
+		Must(r.Register(h.Context())) // as an earlier release has done
+		_, warnings, err := r.Try(h.Context())
+		h.Check(err)
+		h.Says(strings.Join(warnings, "\n"), tooOld)
+	})
+}
+
 func TestRegister_WritesManifestAndStartsHelper(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		FakeCommands(h)

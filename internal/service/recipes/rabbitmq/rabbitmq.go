@@ -1,4 +1,4 @@
-// Package rabbitmq is the code of the recipe for RabbitMQ 3.10 and later.
+// Package rabbitmq is the code of the recipe for RabbitMQ 3.9 and later.
 package rabbitmq
 
 import (

@@ -36,6 +36,9 @@ func check(ctx context.Context, in *driver.Instance) error {
 		_, err := s.get(ctx, s.client, "save") // the drain needs it
 		return err
 	}
+	if err := s.state.checkHandOver(); err != nil {
+		return err
+	}
 	g, err := s.findGroup(ctx)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -33,9 +34,22 @@ type failover struct {
 	followers []string // the replicas that were up to date before the pause
 }
 
+// checkHandOver returns an error for a primary that cannot pause writes alone. Before 6.2 a pause also blocks Sentinel and the
+// command that ends the primary's role, and cannot be lifted, so clients could write between its end and that command.
+func (f fields) checkHandOver() error {
+	if !f.leads() || !manifest.Lower(f.version(), "6.2") {
+		return nil
+	}
+	return fmt.Errorf("a primary of %s cannot hand over without losing writes: that needs Redis 6.2 or later; "+
+		"upgrade Redis, or stop the writers, move the role with SENTINEL FAILOVER, and work on the replicas only", f.product())
+}
+
 func handOver(ctx context.Context, s *server) (err error) {
 	if !s.state.leads() {
 		return nil
+	}
+	if err := s.state.checkHandOver(); err != nil {
+		return err
 	}
 	f := failover{server: s}
 	if f.group, err = s.findGroup(ctx); err != nil {

@@ -1,4 +1,4 @@
-// Package redis is the code of the recipe for Redis 6.2 and later, or Valkey, with Sentinel or alone.
+// Package redis is the code of the recipe for Redis 6.0 and later, or Valkey, with Sentinel or alone. A hand-over needs Redis 6.2.
 package redis
 
 import (

@@ -75,3 +75,20 @@ func TestBarred_MayStrand(t *testing.T) {
 		}
 	}
 }
+
+func TestHandOver_OldPrimary(t *testing.T) {
+	for instance, refused := range map[string]bool{"master 6.0.16": true, "slave 6.0.16": false, "master 6.2.0": false, "master v8.1.1": false} {
+		role, version, _ := strings.Cut(instance, " ")
+		info := infoOf(version)
+		info["role"] = role
+		if err := info.checkHandOver(); (err != nil) != refused {
+			t.Errorf("%s: got %v", instance, err)
+		}
+		if !refused {
+			continue
+		}
+		if err := handOver(t.Context(), &server{state: info}); err == nil || !strings.Contains(err.Error(), "needs Redis 6.2") {
+			t.Errorf("%s: the hand-over ends with %v", instance, err)
+		}
+	}
+}

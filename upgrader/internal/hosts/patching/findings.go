@@ -94,6 +94,7 @@ func (a *Agent) workFindings(ctx context.Context, order model.HostRun, w model.H
 	for _, s := range services {
 		if slices.Contains(w.Restart, s.Name) {
 			found = append(found, seriesFindings(s, w.Packages)...)
+			found = append(found, a.ageFindings(ctx, s)...)
 		}
 	}
 	more, err := a.checkFindings(ctx, w.Restart)
@@ -128,6 +129,20 @@ func seriesFindings(s host.Service, changes []model.PackageChange) []model.Findi
 		}
 	}
 	return nil
+}
+
+// ageFindings warns of a service that is older than its recipe. Its check command refuses the steps that cannot work.
+func (a *Agent) ageFindings(ctx context.Context, s host.Service) []model.Finding {
+	if s.Recipe == "" {
+		return nil
+	}
+	probe, _ := a.Host.Probe(ctx, s.Name) // the checks of the run report a service that does not answer
+	tooOld := recipes.TooOld(s.Recipe, probe.Version)
+	if tooOld == "" {
+		return nil
+	}
+	return []model.Finding{{Name: hostrun.FindingCheck, Severity: model.Advice, What: s.Name + " may fail its turn: " + tooOld,
+		Remedy: "upgrade it"}}
 }
 
 // checkFindings runs the check command of services that are about to stop. An unhealthy instance may fail it.
