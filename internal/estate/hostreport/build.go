@@ -112,13 +112,16 @@ func between(from, to string) time.Duration {
 	return timetext.Stored(to).Sub(timetext.Stored(from))
 }
 
+// isDue reports whether a pending update counts against its host. A phased one is not released to it yet.
+func isDue(one model.DatedUpdate) bool { return one.LeftOut != system.LeftOutPhased }
+
 func (s *Source) judge() (model.HostState, []string) {
 	why := slices.Concat(s.doubts(), s.oldCode())
 	if !s.Status.Enabled {
 		why = append(why, "it is not enabled, so its changes are not recorded")
 	}
 	switch {
-	case len(s.Pending) > 0:
+	case slices.ContainsFunc(s.Pending, isDue):
 		return model.HostPending, why
 	case s.doubts() != nil:
 		return model.HostUnknown, why

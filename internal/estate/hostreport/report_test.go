@@ -218,3 +218,15 @@ func TestCSV_NoFormulas(t *testing.T) {
 		}
 	}
 }
+
+func TestReport_PhasedUpdate(t *testing.T) {
+	for reason, want := range map[string]model.HostState{system.LeftOutPhased: model.HostCurrent, system.LeftOutHeld: model.HostPending} {
+		one := model.PackageChange{Name: "libssl3", From: "3", To: "4", LeftOut: reason}
+		if got := stateOf(nil, func(s *Source) { s.Status.Packages = []model.PackageChange{one} }); got != want {
+			t.Errorf("%s: got %s, want %s", reason, got, want)
+		}
+		if got := Open(model.ReportedHost{Pending: []model.DatedUpdate{{PackageChange: one}}}); got != "1 (1 "+reason+")" {
+			t.Errorf("%s: counted as %s", reason, got)
+		}
+	}
+}

@@ -31,16 +31,18 @@ func Open(h model.ReportedHost) string {
 	if h.State == model.HostUnknown || h.State == model.HostRemoved {
 		return "unknown"
 	}
-	var security, held int
+	var security, held, phased int
 	for _, one := range h.Pending {
 		if one.Security {
 			security++
 		}
-		if one.LeftOut != "" {
+		if !isDue(one) {
+			phased++
+		} else if one.LeftOut != "" {
 			held++
 		}
 	}
-	if security+held == 0 {
+	if security+held+phased == 0 {
 		return strconv.Itoa(len(h.Pending))
 	}
 	var parts []string
@@ -50,11 +52,22 @@ func Open(h model.ReportedHost) string {
 	if held > 0 {
 		parts = append(parts, fmt.Sprint(held, " held"))
 	}
+	if phased > 0 {
+		parts = append(parts, fmt.Sprint(phased, " phased"))
+	}
 	return fmt.Sprintf("%d (%s)", len(h.Pending), strings.Join(parts, ", "))
 }
 
-// Oldest returns the days of the oldest pending update, or "".
-func Oldest(h model.ReportedHost) string { return longest(h, h.Pending) }
+// Oldest returns the days of the oldest pending update that is not phased, or "".
+func Oldest(h model.ReportedHost) string {
+	var due []model.DatedUpdate
+	for _, one := range h.Pending {
+		if isDue(one) {
+			due = append(due, one)
+		}
+	}
+	return longest(h, due)
+}
 
 // Slowest returns the most days that an installed update had been pending, or "".
 func Slowest(h model.ReportedHost) string {

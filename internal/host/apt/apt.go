@@ -77,7 +77,7 @@ func hasLists() bool {
 	return len(lists) > 0
 }
 
-// KeptBack is the reason for an update that lacks a dependency, needs one that is left out, or is phased.
+// KeptBack is the reason for an update that lacks a dependency, or needs one that is left out.
 const KeptBack = "kept back by apt"
 
 // Updates lists the updates that t makes, and those that it leaves out with their reasons.
@@ -91,6 +91,8 @@ func Updates(ctx context.Context, c system.Config, o pkgmgr.Offers, t pkgmgr.Tra
 			return "a pin asks for a downgrade"
 		case one.To != o.Candidates[one.Name]:
 			return "ruled out by a pin or APT::Default-Release"
+		case o.AwaitsPhasing(one.Name):
+			return system.LeftOutPhased
 		}
 		return KeptBack
 	}), err

@@ -51,7 +51,11 @@ func (a Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
 		return nil, nil, err
 	}
 	t, err = Confirm(ctx, p, c, t)
-	return o.Label(t.Changes), s.Among(ctx, a, o.LeftOutNames(t, s.Security)), err
+	leftOut := s.Among(ctx, a, o.LeftOutNames(t, s.Security))
+	if len(s.Packages) == 0 { // a phased update is missed only by an operator who has named it
+		leftOut = slices.DeleteFunc(leftOut, o.AwaitsPhasing)
+	}
+	return o.Label(t.Changes), leftOut, err
 }
 
 // selectedPart returns the selected updates of a whole upgrade, with the other changes that they need.

@@ -66,15 +66,15 @@ func PlanPatch(ctx context.Context, p pkgmgr.Patch, c system.Config) (pkgmgr.Tra
 }
 
 // PlanUpgrade returns what `apt-get dist-upgrade` would do if these packages were held: the excluded and the withheld
-// ones, and those that it would downgrade. It stays within the host's release.
+// ones, and those that it would downgrade. It stays within the host's release, and takes no halted version.
 func PlanUpgrade(ctx context.Context, c system.Config, options []string) (pkgmgr.Transaction, error) {
 	own, err := ownRelease(ctx, options)
 	if err != nil {
 		return pkgmgr.Transaction{}, err
 	}
 	defer own.close()
+	t, err := own.simulateUpgrade(ctx)
 	options = own.options
-	t, err := SimulateUpgrade(ctx, options)
 	builds := update.Builds{}
 	var holds, withheld []string
 	for err == nil {

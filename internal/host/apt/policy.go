@@ -21,6 +21,7 @@ type Policy struct {
 // build is a version in one source.
 type build struct {
 	version, source string
+	phased          bool // it is released to a share of all machines
 	halted          bool // its phasing is at 0%
 }
 
@@ -34,7 +35,7 @@ func ReadPolicies(ctx context.Context, options, names []string) (map[string]Poli
 	out, err := pkgmgr.Run(ctx, "apt-cache", slices.Concat(options, samePhase, []string{"policy", "--"}, names)...)
 	all := map[string]Policy{}
 	var name, version string
-	var halted bool
+	var phased, halted bool
 	for line := range strings.SplitSeq(out, "\n") {
 		if !strings.HasPrefix(line, " ") {
 			name = strings.TrimSuffix(line, ":")
@@ -47,10 +48,11 @@ func ReadPolicies(ctx context.Context, options, names []string) (map[string]Poli
 			p.Candidate = strings.TrimPrefix(value, "(none)")
 		} else if m := policyVersion.FindStringSubmatch(line); m != nil {
 			version = m[1]
+			phased = strings.Contains(line, "(phased ")
 			halted = strings.Contains(line, "(phased 0%)")
 		} else if m := policySource.FindStringSubmatch(line); m != nil && !strings.HasPrefix(m[1], "/") { // a path is dpkg's status
 			p.Offered = append(p.Offered, version)
-			p.builds = append(p.builds, build{version, m[1], halted})
+			p.builds = append(p.builds, build{version, m[1], phased, halted})
 		}
 		all[name] = p
 	}
@@ -59,7 +61,8 @@ func ReadPolicies(ctx context.Context, options, names []string) (map[string]Poli
 
 // ReadOffers returns what apt's sources offer for the installed packages. isFix selects the sources of security updates.
 func ReadOffers(ctx context.Context, options []string, isFix func(source string) bool) (pkgmgr.Offers, error) {
-	o := pkgmgr.Offers{Compare: deb.Compare, Installed: pkgmgr.Versions{}, Candidates: pkgmgr.Versions{}, Fixes: map[string][]string{}}
+	o := pkgmgr.Offers{Compare: deb.Compare, Installed: pkgmgr.Versions{}, Candidates: pkgmgr.Versions{}, Fixes: map[string][]string{},
+		Phased: map[string]bool{}}
 	installed, err := pkgmgr.Installed(ctx, Manager{})
 	if err != nil {
 		return o, err
@@ -69,6 +72,7 @@ func ReadOffers(ctx context.Context, options []string, isFix func(source string)
 		o.Installed[name] = p.Installed
 		if p.Candidate != p.Installed {
 			o.Candidates[name] = p.Candidate
+			o.Phased[name] = p.isPhased()
 		}
 		for _, build := range p.builds {
 			if isFix(build.source) && deb.Compare(build.version, p.Installed) > 0 {

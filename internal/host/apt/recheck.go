@@ -59,14 +59,14 @@ func lacksSource(ctx context.Context, frozen indexes) bool {
 	return false
 }
 
-// ownPolicies is ReadPolicies within the host's release.
+// ownPolicies is ReadPolicies within the host's release, and without halted candidates.
 func ownPolicies(ctx context.Context, options []string, changes []model.PackageChange) (indexes, map[string]Policy, error) {
 	own, err := ownRelease(ctx, options)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer own.close()
-	policies, err := ReadPolicies(ctx, own.options, system.NamesOf(changes))
+	policies, _, err := own.skipHalted(ctx, changes)
 	return own.indexes, policies, err
 }
 

@@ -56,18 +56,19 @@ func (all indexes) foreignPins() (pins []string) {
 type view struct {
 	indexes     indexes
 	options     []string
-	preferences string // a temporary file; empty if apt has no other release
+	pins        []string // they outrank the host's own preferences
+	preferences string   // a temporary file; empty without pins
 }
 
-func (v view) close() {
+func (v *view) close() {
 	if v.preferences != "" {
 		os.Remove(v.preferences) // it only frees space
 	}
 }
 
 // ownRelease returns the view of an apt with some options. The caller closes it.
-func ownRelease(ctx context.Context, options []string) (v view, err error) {
-	v.options = options
+func ownRelease(ctx context.Context, options []string) (v *view, err error) {
+	v = &view{options: options}
 	v.indexes, err = readIndexes(ctx, options)
 	pins := v.indexes.foreignPins()
 	if err != nil || len(pins) == 0 {
@@ -83,16 +84,21 @@ func ownRelease(ctx context.Context, options []string) (v view, err error) {
 // defaultSource matches a list of APT::Default-Release in `apt-cache policy`.
 var defaultSource = lazyregexp.New(`(?m)^ *990 (.*)`)
 
-func (v *view) ruleOut(ctx context.Context, pins []string) error {
+func refusingPin(packages, pin string) string {
+	return fmt.Sprintf("Package: %s\nPin: %s\nPin-Priority: -1\n\n", packages, pin)
+}
+
+// addPins puts pins before the host's preferences, because the first one that matches counts.
+func (v *view) addPins(ctx context.Context, pins []string) error {
 	setting, err := pkgmgr.Run(ctx, "apt-config", "shell", "FILE", "Dir::Etc::preferences/f")
 	if err != nil {
 		return err
 	}
-	var text []byte
-	for _, pin := range pins { // of the pins for all packages, the first counts
-		text = fmt.Appendf(text, "Package: *\nPin: release %s\nPin-Priority: -1\n\n", pin)
+	v.pins = append(v.pins, pins...)
+	text := []byte(strings.Join(v.pins, "") + disk.ReadText(strings.Trim(strings.TrimPrefix(setting, "FILE="), "'\n")))
+	if v.preferences != "" {
+		return os.WriteFile(v.preferences, text, 0o600)
 	}
-	text = append(text, disk.ReadText(strings.Trim(strings.TrimPrefix(setting, "FILE="), "'\n"))...)
 	f, err := os.CreateTemp("", "theseus-preferences")
 	if err != nil {
 		return err
@@ -103,6 +109,18 @@ func (v *view) ruleOut(ctx context.Context, pins []string) error {
 		return err
 	}
 	v.options = slices.Concat(v.options, []string{"-o", "Dir::Etc::preferences=" + v.preferences})
+	return nil
+}
+
+// ruleOut keeps the releases out that match some of apt's conditions.
+func (v *view) ruleOut(ctx context.Context, releases []string) error {
+	var pins []string
+	for _, release := range releases {
+		pins = append(pins, refusingPin("*", "release "+release))
+	}
+	if err := v.addPins(ctx, pins); err != nil {
+		return err
+	}
 	out, err := pkgmgr.Run(ctx, "apt-cache", slices.Concat(v.options, []string{"policy"})...)
 	if slices.ContainsFunc(defaultSource.FindAllStringSubmatch(out, -1), func(m []string) bool { return v.indexes[m[1]].isForeign() }) {
 		v.options = append(v.options, "-o", "APT::Default-Release=") // it outranks the pins, and "stable" moves on to the next release
@@ -111,7 +129,7 @@ func (v *view) ruleOut(ctx context.Context, pins []string) error {
 }
 
 // offers is ReadOffers for the host's own lists. security holds the addresses of the security archives.
-func (v view) offers(ctx context.Context, security []string) (pkgmgr.Offers, error) {
+func (v *view) offers(ctx context.Context, security []string) (pkgmgr.Offers, error) {
 	own := slices.DeleteFunc(slices.Clone(security), func(source string) bool { return v.indexes[source].isForeign() })
 	o, err := ReadOffers(ctx, v.options, func(source string) bool { return slices.Contains(own, source) })
 	if err != nil || v.preferences == "" {

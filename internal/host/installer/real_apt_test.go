@@ -105,6 +105,9 @@ func TestRealApt_Stories(t *testing.T) {
 	for _, n := range "12345" {
 		kernels = append(kernels, build{"linux-image-1.0.0-" + string(n) + "-amd64", "1." + string(n), "", ""})
 	}
+	const halted = "Phased-Update-Percentage: 0"
+	belowHalted := update("common", inSecurity, build{"common", "3", inMain, halted}, build{"lib", "1", "", "Depends: common (= 1)"},
+		build{"lib", "2", inSecurity, "Depends: common (= 2)"}, build{"lib", "3", inMain, "Depends: common (= 3)\n" + halted})
 	const autoKernels = `echo 'APT::VersionedKernelPackages { "linux-.*"; };' >/etc/apt/apt.conf.d/kernels
 		apt-mark auto unneeded 'linux-image-.*'; touch /boot/vmlinuz-1.0.0-1-amd64
 		mkdir /etc/default; echo GRUB_DEFAULT=gnulinux-1.0.0-1-amd64-advanced >/etc/default/grub`
@@ -114,6 +117,12 @@ func TestRealApt_Stories(t *testing.T) {
 	const kernelsLeft = `dpkg -s unneeded; test "$(dpkg-query -W 'linux-*' | cut -d - -f 4 | xargs)" = `
 	onRealHosts(t, apt.Manager{}, map[string]story{
 		"hidden fix": {builds: update("lib", inSecurity, build{"lib", "3", inMain, ""}), way: security, want: "[lib=3!] []"},
+		"phased": {builds: update("db", inMain, build{"lib", "1", "", ""}, build{"lib", "2", inMain, halted}), want: "[db=2] []",
+			pending: "lib 1 2 false phased"},
+		"phased, named":    {builds: []build{{"lib", "1", "", ""}, {"lib", "2", inMain, halted}}, only: "lib", want: "[] [lib]"},
+		"halted":           {builds: belowHalted, want: "[common=2! lib=2!] []"},
+		"halted, security": {builds: belowHalted, way: security, want: "[common=2! lib=2!] []"},
+		"halted, excluded": {builds: belowHalted, config: system.Config{Exclude: []string{"lib"}}, want: "[] [common lib]"},
 		"default release": {builds: update("lib", inSecurity, build{"lib", "1", inMain, ""}), setUp: setDefaultRelease, way: security,
 			want: "[] [lib]", pending: "lib 1 2 true ruled out by a pin"},
 		"no security source": {builds: lib, setUp: "sed -i /security/d /etc/apt/sources.list", way: security,
@@ -224,9 +233,9 @@ func TestRealApt_PhasedUpdates(t *testing.T) {
 	onRealHosts(t, apt.Manager{}, map[string][]build{"two machine IDs": builds}, func(h *realHost, builds []build) {
 		h.debian(builds)
 		h.Files("/etc/machine-id=" + strings.Repeat("a", 32))
-		staging, leftOut, err := h.freeze(everything)
+		staging, _, err := h.freeze(everything)
 		h.Check(err)
-		if len(staging) == 0 || len(leftOut) == 0 {
+		if len(staging) == 0 || len(staging) == len(builds)/2 {
 			h.Fatalf("apt has not phased the updates: it takes %v", describe(staging))
 		}
 		h.Files("/etc/machine-id=" + strings.Repeat("b", 32))

@@ -196,7 +196,7 @@ func (g Gatherer) resolve(ctx context.Context, in inventory, warn func(string)) 
 	if err := checkRelease(policies["base-files"]); err != nil {
 		return nil, err
 	}
-	t, err := apt.SimulateUpgrade(ctx, options)
+	t, err := apt.SimulateRelease(ctx, options)
 	if err != nil {
 		return nil, fmt.Errorf("resolve the updates: %w", err)
 	}

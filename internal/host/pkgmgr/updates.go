@@ -54,6 +54,7 @@ type Offers struct {
 	Compare    func(a, b string) int
 	Installed  Versions
 	Candidates Versions                       // the version that the package manager would take but for holds and dependencies
+	Phased     map[string]bool                // the candidate is released to only a share of all machines
 	Fixes      map[string][]string            // the versions with a security fix, above the installed one
 	Foreign    map[string]model.PackageChange // the updates that only another release of the distribution has
 	Unknown    string                         // why fixes may be incomplete
@@ -91,6 +92,9 @@ func (o Offers) leftOut(t Transaction) (left []model.PackageChange) {
 	}
 	return left
 }
+
+// AwaitsPhasing reports whether an update that is left out will arrive by itself. Phasing never delays a security fix.
+func (o Offers) AwaitsPhasing(name string) bool { return o.Phased[name] && len(o.Fixes[name]) == 0 }
 
 // LeftOutNames names the result of leftOut, or only its security updates.
 func (o Offers) LeftOutNames(t Transaction, securityOnly bool) (names []string) {

@@ -214,6 +214,7 @@ const (
 	LeftOutHeld     = "held"
 	LeftOutExcluded = "excluded in host.yaml"
 	LeftOutWithheld = "withheld"
+	LeftOutPhased   = "phased"
 	LeftOutForeign  = "from another release of the distribution"
 	LeftOutByDnf    = "held by dnf's excludes, locks, priorities or dependencies"
 )

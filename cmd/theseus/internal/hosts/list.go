@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/internal/estate/label"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -131,11 +132,20 @@ func describeUpdates(h model.Host) string {
 	case h.SecurityUpdates > 0:
 		text += fmt.Sprintf(" (%d security)", h.SecurityUpdates)
 	}
-	if held := len(h.Packages) - h.Updates; held > 0 {
+	var phased int
+	for _, one := range h.Packages {
+		if one.LeftOut == system.LeftOutPhased {
+			phased++
+		}
+	}
+	if held := len(h.Packages) - h.Updates - phased; held > 0 {
 		text += fmt.Sprintf(", %d held", held)
 	}
 	if h.HeldSecurityUpdates > 0 {
 		text += fmt.Sprintf(" (%d security)", h.HeldSecurityUpdates)
+	}
+	if phased > 0 {
+		text += fmt.Sprintf(", %d phased", phased)
 	}
 	return text
 }
