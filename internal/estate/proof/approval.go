@@ -45,7 +45,7 @@ func (a *Approval) TakeBack(list []model.PackageVersion) bool {
 		for _, alias := range a.Aliases[name] {
 			binaries = append(binaries, model.PackageChange{Name: source, To: alias})
 		}
-		if len(update.Withheld(binaries, list, nil)) > 0 {
+		if len(update.Withheld(binaries, update.WithFlavour(list, source), nil)) > 0 {
 			delete(a.Aliases, name)
 		} else {
 			kept = append(kept, name)

@@ -191,19 +191,45 @@ func (h FirstHost) explainMissing(u update.Update) testimony {
 	return testimony{standing: awaited, why: h.Name + " has yet to install it"}
 }
 
-// counterparts returns the host's binaries that stand for an update, with the versions that they must have had. If it has only
-// other binaries of that source, those count, whatever their epoch.
-func (h FirstHost) counterparts(u update.Update) (all []model.PackageChange) {
+// counterparts returns the host's binaries that stand for an update, with the versions that they must have had.
+//
+// Only an image stands for a kernel. A host that boots another flavour may have headers and tools from the same source.
+func (h FirstHost) counterparts(u update.Update) []model.PackageChange {
+	siblings := h.bySource[u.Source]
+	all := h.among(siblings, u)
+	if !slices.ContainsFunc(u.Binaries, isImage) || slices.ContainsFunc(all, isImage) {
+		return all
+	}
+	var images []string
+	for _, name := range siblings {
+		if update.IsKernel(name) {
+			images = append(images, name)
+		}
+	}
+	if images == nil {
+		return nil
+	}
+	return append(all, h.sameBuild(images, u)...)
+}
+
+func isImage(one model.PackageChange) bool { return update.IsKernel(bareName(one.Name)) }
+
+// among returns the binaries of an update that the host has. If it has none, its siblings from that source count.
+func (h FirstHost) among(siblings []string, u update.Update) (all []model.PackageChange) {
 	for _, one := range u.Binaries {
 		one.Name = bareName(one.Name)
 		if _, installed := h.Packages[one.Name]; installed {
 			all = append(all, one)
 		}
 	}
-	siblings := h.bySource[u.Source]
 	if all != nil || siblings == nil {
 		return all
 	}
+	return h.sameBuild(siblings, u)
+}
+
+// sameBuild returns the siblings that have had a version of an update, whatever their epoch, or else one that lacks it.
+func (h FirstHost) sameBuild(siblings []string, u update.Update) (all []model.PackageChange) {
 	for _, name := range siblings {
 		for _, version := range h.Packages[name].versions() {
 			if slices.ContainsFunc(u.Binaries, func(one model.PackageChange) bool { return withoutEpoch(one.To) == withoutEpoch(version) }) {

@@ -234,3 +234,33 @@ func TestJudge_RandomHistories(t *testing.T) {
 		t.Errorf("the histories have reached %v", states)
 	}
 }
+
+func TestJudge_KernelIsItsImage(t *testing.T) {
+	sources := map[string]string{"linux-libc-dev": "linux", "linux-image-generic": "linux-meta", "linux-image-virtual": "linux-meta",
+		"linux-image-aws": "linux-meta-aws"}
+	changes := []model.PackageChange{{Name: "linux-image-generic", From: "1", To: "2"}, {Name: "linux-libc-dev", From: "1", To: "2"}}
+	offer := Offer{Update: update.Group(changes, sources)[0], Seen: model.Stamp(now)}
+	for image, want := range map[string]model.UpdateState{
+		"linux-image-generic 2": model.UpdateProven,
+		"linux-image-virtual 2": model.UpdateProven,
+		"linux-image-virtual 1": model.UpdateUnproven,
+		"linux-image-aws 2":     model.UpdateUntried,
+	} {
+		s := play("has bash 1")
+		s.sight.Sources = sources
+		for step := range strings.SplitSeq("has linux-libc-dev 2; has "+image+"; "+wholeBake, ";") {
+			s.step(strings.Fields(step)...)
+		}
+		if got := ruleOf(s).Judge(bookworm, offer).State; got != want {
+			t.Errorf("with %s on the first host: got %s, want %s", image, got, want)
+		}
+	}
+}
+
+func TestTakeBack_KernelFlavour(t *testing.T) {
+	a := Approval{Versions: []string{"linux-aws=2", "linux-firmware=2"}}
+	a.TakeBack([]model.PackageVersion{{Package: "linux", Source: "linux"}})
+	if got := strings.Join(a.Versions, " "); got != "linux-firmware=2" {
+		t.Errorf("still approved: %s", got)
+	}
+}

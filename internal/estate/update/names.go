@@ -79,8 +79,12 @@ func Withheld(changes []model.PackageChange, list []model.PackageVersion, source
 // Withheld is like the function Withheld, and also knows the sources and source versions that b has for the changes.
 func (b Builds) Withheld(changes []model.PackageChange, list []model.PackageVersion, sources map[string]string) (names []string) {
 	sourceOf := func(name string) string { return cmp.Or(b[name].Source, SourceOf(name, sources)) }
+	changing := map[string]string{}
+	for _, one := range changes {
+		changing[one.Name] = sourceOf(one.Name)
+	}
 	entries := map[string][]model.PackageVersion{} // by source
-	for _, entry := range list {
+	for _, entry := range WithFlavours(list, changing) {
 		for _, source := range []string{Canonical(entry.Source), sourceOf(entry.Package)} {
 			entries[source] = append(entries[source], entry)
 		}

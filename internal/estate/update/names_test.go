@@ -38,3 +38,18 @@ func TestWithheld_WithoutBuilds(t *testing.T) {
 		}
 	}
 }
+
+func TestWithheld_KernelFlavour(t *testing.T) {
+	changes := []model.PackageChange{{Name: "linux-aws", To: "8"}, {Name: "linux-firmware", To: "8"}, {Name: "linux-image-aws", To: "8"},
+		{Name: "linux-libc-dev", To: "3"}}
+	sources := map[string]string{"linux-aws": "linux-meta-aws", "linux-image-aws": "linux-meta-aws", "linux-libc-dev": "linux"}
+	for entry, want := range map[model.PackageVersion]string{
+		{Package: "linux", Source: "linux"}:               "linux-aws linux-image-aws linux-libc-dev",
+		{Package: "linux", Source: "linux", Version: "8"}: "linux-aws linux-image-aws",
+		{Package: "linux-libc-dev", Source: "linux"}:      "linux-libc-dev",
+	} {
+		if got := strings.Join(Withheld(changes, []model.PackageVersion{entry}, sources), " "); got != want {
+			t.Errorf("%s: got %q, want %q", entry, got, want)
+		}
+	}
+}

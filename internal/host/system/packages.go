@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -12,8 +13,7 @@ import (
 var VersionedKernel = lazyregexp.New(`^(linux|proxmox|pve)-[a-z0-9.-]*-[0-9]+\.[0-9]+\.[0-9]+`)
 
 var (
-	KernelPackage = lazyregexp.New(`^(linux-image-.*|(proxmox|pve)-kernel-\d.*|raspberrypi-kernel|` +
-		`kernel[\d.]*(-(uek|uek64k|rt|16k|64k|ml|lt|plus|debug))*(-core|-uki-virt)?)$`)
+	KernelPackage    = update.KernelPackage
 	MicrocodePackage = lazyregexp.New(`^(intel-microcode|amd64-microcode|microcode_ctl|amd-ucode-firmware)$`)
 )
 
@@ -23,9 +23,7 @@ func HasKernel(changes []model.PackageChange) bool {
 }
 
 // IsKernel reports whether a package holds a kernel's image, or only depends on one.
-func IsKernel(name string) bool {
-	return KernelPackage.MatchString(name) && !strings.Contains(name, "-dbg")
-}
+func IsKernel(name string) bool { return update.IsKernel(name) }
 
 // ByName orders changes by the names of their packages.
 func ByName(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) }

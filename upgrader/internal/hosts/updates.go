@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -152,7 +153,9 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 		return model.PendingUpdate{JudgedUpdate: v.Shown(o.Update), Security: isSecurity(o.Update), Platform: string(platform),
 			Installed: v.Installed, WaitsFor: v.Hosts, FirstSeen: o.Seen}
 	}
-	if why := o.Held(); why != "" {
+	if why := o.Held(); why == system.LeftOutPhased {
+		return shown(proof.Verdict{State: model.UpdateHeld, Why: "it is phased, and arrives by itself"})
+	} else if why != "" {
 		return shown(proof.Verdict{State: model.UpdateHeld, Why: "the host leaves it out (" + why + ")"})
 	}
 	var away string
@@ -209,11 +212,12 @@ func (l *updateList) result() (model.HostUpdates, error) {
 	result := model.HostUpdates{Updates: []model.PendingUpdate{}, Unknown: l.Unknown}
 	source := cmp.Or(l.known[l.name], update.Canonical(l.name))
 	for _, u := range l.Updates {
-		if l.name == "" || u.Source == source || slices.Contains(u.Packages, l.name) {
+		if l.name == "" || u.Source == source || slices.Contains(u.Packages, l.name) || update.NamesKernelOf(l.name, u.Packages) {
 			result.Updates = append(result.Updates, u)
 		}
 	}
-	if l.name != "" && l.known[source] == "" && len(result.Updates) == 0 {
+	isKnown := l.known[source] != "" || update.NamesKernelOf(l.name, slices.Collect(maps.Keys(l.known)))
+	if l.name != "" && !isKnown && len(result.Updates) == 0 {
 		nearest := hint(natural.Nearest(l.name, slices.Collect(maps.Keys(l.known))))
 		return result, model.Problemf(model.NotFound, "no enabled host has the package %s%s: check the name", l.name, nearest).
 			About("hosts", "updates")

@@ -53,7 +53,7 @@ func (s *Service) planWithhold(ctx context.Context, q model.WithholdRequest, by 
 		return r, err
 	}
 	r.Source = found.Source
-	r.Warning = unmatched(r.PackageVersion, local.AppendMissing(found.Pending, frozenVersions(p, found.Source)...))
+	r.Warning = unmatched(r.PackageVersion, local.AppendMissing(found.Pending, frozenVersions(p, found.Meant())...))
 	r.At = ledger.Stamp()
 	return r, nil
 }
@@ -113,7 +113,8 @@ func allowing(one model.PackageVersion, found inventory.Package, all []model.Wit
 // entriesOf returns the entries of a package and its source.
 func entriesOf(name string, found inventory.Package, all []model.Withheld) (entries []model.Withheld) {
 	for _, w := range all {
-		if w.Package == name || update.Canonical(w.Source) == cmp.Or(found.Source, update.Canonical(name)) {
+		source := update.Canonical(w.Source)
+		if w.Package == name || source == cmp.Or(found.Source, update.Canonical(name)) || slices.Contains(found.Kernels, source) {
 			entries = append(entries, w)
 		}
 	}
@@ -186,6 +187,7 @@ func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string
 		found.Source = cmp.Or(found.Source, update.Canonical(answer.Source))
 		found.New = found.New && (answer.New || answer.Source == "")
 		maps.Copy(found.Versions, answer.Versions)
+		found.Kernels = local.AppendMissing(found.Kernels, answer.Kernels...)
 		similar = append(similar, answer.Nearest)
 		found.Pending = local.AppendMissing(found.Pending, answer.Pending...)
 	}
@@ -201,15 +203,15 @@ func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string
 		About("hosts", "withheld")
 }
 
-// frozenVersions returns the versions of a source's binaries in the open patches. The archive may have later ones.
-func frozenVersions(p ledger.Picture, source string) (versions []string) {
+// frozenVersions returns the versions of some sources' binaries in the open patches. The archive may have later ones.
+func frozenVersions(p ledger.Picture, meant []string) (versions []string) {
 	for _, up := range p.Runs() {
 		if !hostrun.Updates(up) || up.Status() != "working" {
 			continue
 		}
 		sources := hostrun.Sources(up)
 		for _, one := range hostrun.Changes(up) {
-			if update.SourceOf(one.Name, sources) == source {
+			if slices.Contains(meant, update.SourceOf(one.Name, sources)) {
 				versions = append(versions, one.To)
 			}
 		}

@@ -25,6 +25,15 @@ type Package struct {
 	New      bool              `json:",omitempty"` // it is not installed, and a pending update brings it
 	Versions map[string]string `json:",omitempty"` // the source's version for that of each pending binary
 	Nearest  string            `json:",omitempty"` // without Source, the name that may have been meant
+	Kernels  []string          `json:",omitempty"` // for the kernel's plain name, the sources of the host's images
+}
+
+// Meant returns the sources whose versions count. A kernel has the version of its image, whatever those of headers and tools.
+func (p Package) Meant() []string {
+	if len(p.Kernels) > 0 {
+		return p.Kernels
+	}
+	return []string{p.Source}
 }
 
 func (w *Watcher) answerPackage(ctx context.Context, name string) (Package, error) {
@@ -37,6 +46,9 @@ func (w *Watcher) answerPackage(ctx context.Context, name string) (Package, erro
 func describePackage(name string, installed map[string]string, s model.HostStatus) (p Package) {
 	coming := update.Builds(s.Builds).Sources()
 	present := sourceNamed(name, installed)
+	if p.Kernels = update.KernelSources(name, installed); len(p.Kernels) > 0 {
+		present = name
+	}
 	p.Source = cmp.Or(present, sourceNamed(name, coming))
 	if p.Source == "" {
 		p.Nearest = natural.Nearest(name, slices.AppendSeq(slices.Collect(maps.Keys(installed)), maps.Values(installed)))
@@ -44,8 +56,9 @@ func describePackage(name string, installed map[string]string, s model.HostStatu
 	}
 	p.New = present == ""
 	p.Versions = map[string]string{}
+	meant := p.Meant()
 	for _, one := range s.Packages {
-		if update.SourceOf(one.Name, installed) != p.Source {
+		if !slices.Contains(meant, update.SourceOf(one.Name, installed)) {
 			continue
 		}
 		p.Pending = local.AppendMissing(p.Pending, one.To)
@@ -54,7 +67,7 @@ func describePackage(name string, installed map[string]string, s model.HostStatu
 		}
 	}
 	for _, binary := range slices.Sorted(maps.Keys(s.Builds)) {
-		if b := s.Builds[binary]; b.Source == p.Source && b.Version != "" {
+		if b := s.Builds[binary]; slices.Contains(meant, b.Source) && b.Version != "" {
 			p.Pending = local.AppendMissing(p.Pending, b.Version)
 		}
 	}

@@ -109,6 +109,9 @@ func installedAmong(entries []model.Withheld, installed, sources map[string]stri
 	}
 	for _, w := range entries {
 		related := binaries[update.SourceOf(w.Package, sources)]
+		for _, source := range update.KernelSources(w.Package, sources) {
+			related = slices.Concat(related, binaries[source])
+		}
 		if w.Version != "" && len(update.Withheld(related, []model.PackageVersion{w.PackageVersion}, sources)) > 0 {
 			found = append(found, w.String())
 		}
@@ -131,7 +134,7 @@ func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, n
 	state.Unknown = oldLists || s.OldArchive || s.RefreshError != "" || s.NeedsReboot == model.NeedUnknown
 	dated, _, _ := evidence.Observe(recorded, s, now)
 	for _, one := range dated.Pending {
-		if one.LeftOut == system.LeftOutSelf {
+		if one.LeftOut == system.LeftOutSelf || one.LeftOut == system.LeftOutPhased {
 			continue
 		}
 		state.Updates++

@@ -21,7 +21,7 @@ func (w *Watcher) shareWithheld(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return w.System.Withhold(ctx, "", withheld.Versions(entries), nil)
+	return w.System.Withhold(ctx, "", w.WithFlavours(ctx, withheld.Versions(entries)), nil)
 }
 
 // Withholding calls freeze while this host leaves out exactly the versions in list.
@@ -32,7 +32,7 @@ func (w *Watcher) Withholding(ctx context.Context, list []model.PackageVersion, 
 	case <-ctx.Done():
 		return host.Frozen{}, model.Problemf(model.Conflict, "another patch is being prepared")
 	}
-	if err := w.System.Withhold(ctx, "", list, nil); err != nil {
+	if err := w.System.Withhold(ctx, "", w.WithFlavours(ctx, list), nil); err != nil {
 		return host.Frozen{}, err
 	}
 	return freeze()

@@ -90,13 +90,14 @@ func (a *Agent) checkLeftOut(ctx context.Context, f host.Frozen, list []model.Pa
 		return nil
 	}
 	_, err := a.inventory.Withholding(ctx, list, func() (host.Frozen, error) { // in a dry run, the call replaces the host's list
-		return f, a.System.Withhold(ctx, f.Run, list, f.Packages)
+		return f, a.System.Withhold(ctx, f.Run, a.inventory.WithFlavours(ctx, list), f.Packages)
 	})
 	return err
 }
 
 func (a *Agent) freezeWithout(ctx context.Context, id string, keep []string, order model.HostRun,
 	list []model.PackageVersion) (host.Frozen, error) {
+	order.Packages = a.inventory.WithKernels(ctx, order.Packages)
 	return a.inventory.Withholding(ctx, list, func() (host.Frozen, error) {
 		if order.Offline {
 			return a.freezeDebs(ctx, id, keep)
@@ -185,5 +186,5 @@ func (t *turn) leaveOutWithheld(ctx context.Context) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	return step.FinalIfRefused(t.System.Withhold(ctx, t.patchID(), list, t.work.Packages))
+	return step.FinalIfRefused(t.System.Withhold(ctx, t.patchID(), t.agent.inventory.WithFlavours(ctx, list), t.work.Packages))
 }
