@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
@@ -51,7 +52,7 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 func checkOnlyWaits(up *model.Upgrade, ignore []string) error {
 	waits := []string{model.IgnoreBlackout, model.IgnoreAlerts}
 	if kind.Of(up).TakesHost {
-		waits = append(waits, model.IgnoreNetwork, model.IgnoreLosses)
+		waits = append(waits, model.IgnoreNetwork, model.IgnoreLosses, hostrun.FindingUndo)
 	}
 	for _, name := range ignore {
 		switch {

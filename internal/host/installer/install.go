@@ -124,7 +124,9 @@ func Advance(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []mod
 	if p.Begun() {
 		attempt = "attempt.2"
 	}
-	if err := writeScripts(ctx, p, c, changes); err != nil {
+	if err := writeScripts(ctx, p, c, changes); errors.Is(err, undo.ErrJustLost) {
+		return system.Progress{Waits: err.Error()}, nil
+	} else if err != nil {
 		return system.Progress{}, err
 	}
 	if err := durable.WriteBytes(p.File(attempt), 0o600, nil); err != nil {

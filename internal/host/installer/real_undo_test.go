@@ -3,6 +3,7 @@ package installer
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 
@@ -227,5 +228,19 @@ func TestRealUndo_Generations(t *testing.T) {
 		h.Check(err)
 		h.Says(fmt.Sprint(describe(status.Packages)), "[app=3?]")
 		h.Says(h.undo(), "[app=2] [] []")
+	})
+}
+
+func TestRealUndo_LostJustBefore(t *testing.T) {
+	onRealHosts(t, apt.Manager{}, map[string]error{"1.5": undo.ErrJustLost, "2": nil}, func(h *realHost, want error) {
+		h.setUpUndo(undoStory{})
+		h.sh(debTools + "deb app 2; offer")
+		changes, _, err := h.freeze(everything)
+		h.Check(err)
+		h.Check(undo.Keep(h.Context(), h.patch, h.config, undo.Kept{Run: "run"}, changes, nil))
+		version := path.Base(h.Name())
+		h.sh(debTools + "deb app " + version + "; dpkg -i /var/debs/app_" + version + "_all.deb")
+		fakehost.Equal(h.Host, writeScripts(h.Context(), h.patch, h.config, changes), want)
+		h.Check(writeScripts(h.Context(), h.patch, h.config, changes)) // an older theseusd just asks again
 	})
 }

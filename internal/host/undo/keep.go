@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -291,6 +292,9 @@ func copyConfig(ctx context.Context, dir string, files []string, since time.Time
 	return err
 }
 
+// ErrJustLost is returned once, so that theseusd can compare the way back with the plan before the installation begins.
+var ErrJustLost = errors.New("another program has changed a package of the patch")
+
 // ConfirmKept is the last look at a prepared way back. Another package manager may have run while the patch waited for its lock.
 func ConfirmKept(ctx context.Context, p pkgmgr.Patch, c system.Config, installed pkgmgr.Versions) error {
 	k, current, err := Prepared(p, c)
@@ -304,11 +308,16 @@ func ConfirmKept(ctx context.Context, p pkgmgr.Patch, c system.Config, installed
 	if err := copyConfig(ctx, p.File("kept"), conffiles, k.Copied); err != nil || current {
 		return err
 	}
+	var lost bool
 	for i, one := range k.Packages {
 		if one.Secured && installed[one.Name] != one.From {
+			lost = lost || !installed.Has(one.PackageChange)
 			k.Packages[i].Secured = false
 			k.Packages[i].Stays = "changed by another program just before the patch"
 		}
 	}
-	return writeJSON(p.File("kept")+KeptRecord, k)
+	if err := writeJSON(p.File("kept")+KeptRecord, k); err != nil || !lost {
+		return err
+	}
+	return ErrJustLost
 }

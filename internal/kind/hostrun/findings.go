@@ -15,12 +15,13 @@ const (
 	FindingMounts       = "mounts"
 	FindingPackages     = "packages"
 	FindingSeries       = "series"
+	FindingUndo         = "undo"
 	FindingUnprotected  = "unprotected"
 )
 
 func (answers) Ignorable() []string {
 	return []string{FindingBoot, FindingCheck, FindingFailedUpdate, FindingInitrd, FindingMounts, FindingPackages, FindingSeries,
-		FindingUnprotected, model.IgnoreLosses, model.IgnoreNetwork, model.IgnoreUnproven, model.IgnoreUnapproved}
+		FindingUndo, FindingUnprotected, model.IgnoreLosses, model.IgnoreNetwork, model.IgnoreUnproven, model.IgnoreUnapproved}
 }
 
 func (k answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {

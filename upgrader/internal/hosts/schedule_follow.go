@@ -108,7 +108,7 @@ func followedOptions(up *model.Upgrade, wanted model.Options) model.Options {
 	if up.Held == 0 {
 		o.HoldAfter = wanted.HoldAfter
 	}
-	acceptedAtWork := []string{model.IgnoreNetwork, model.IgnoreLosses, model.IgnoreBlackout, model.IgnoreAlerts}
+	acceptedAtWork := []string{model.IgnoreNetwork, model.IgnoreLosses, model.IgnoreBlackout, model.IgnoreAlerts, hostrun.FindingUndo}
 	o.Ignore = nil
 	for _, name := range up.Options.Ignore {
 		byOperator := up.Runs > 1 || slices.Contains(acceptedAtWork, name)

@@ -203,6 +203,7 @@ func runResumeCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + ".\n\nA failed run continues with the hosts that are not done. It keeps its options, including its window.\n" +
 		"With --ignore network, a patch goes on although its first hosts have lost routes, rules or firewall tables.\n" +
 		"--ignore losses also accepts their other losses, such as a container or a port.\n" +
+		"--ignore undo lets hosts go on that have lost a way back since the plan.\n" +
 		"--ignore alerts accepts the alerts that hold a run now, and --ignore blackout lets it pass all blackouts."
 	c.Flags().StringSliceVar(&o.Exclude, "exclude", nil, "repeat a failed run without this host (repeatable; replaces the earlier ones)")
 	c.Flags().StringSliceVar(&o.Ignore, "ignore", nil, "repeat a failed run despite this soft finding, by `NAME` (repeatable)")

@@ -50,6 +50,9 @@ func (t *turn) install(ctx context.Context) error {
 		if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
 			return err
 		}
+		if err := t.confirmWayBack(ctx); err != nil {
+			return err
+		}
 		return t.leaveOutWithheld(ctx)
 	})
 	if errors.As(err, new(shieldedFailure)) && !t.Journal.Shield.Failed {

@@ -32,17 +32,19 @@ type Agent struct {
 	proofs    *proving.Keeper
 	renewed   atomic.Pointer[renewal]
 
-	mu         sync.Mutex         // guards the fields below
-	cancelTurn context.CancelFunc // of the last task of a turn
-	noted      map[string]string  // by run, the last line that noteOnce wrote
+	mu         sync.Mutex           // guards the fields below
+	cancelTurn context.CancelFunc   // of the last task of a turn
+	noted      map[string]string    // by run, the last line that noteOnce wrote
+	shown      map[string]shownPlan // by orderKey, the last dry run
 }
 
 // New returns an Agent that answers other members. Call ReportContact and KeepProofs too.
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Watcher) *Agent {
-	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
+	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{},
+		shown: map[string]shownPlan{}}
 	a.proofs = proving.New(c, baselines, packages)
 	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
-	local.Handle(c.Cluster, pathHostPlan, func(ctx context.Context, q planRequest) (hostPlan, error) { return a.plan(ctx, "", q) })
+	local.Handle(c.Cluster, pathHostPlan, a.dryRun)
 	local.Handle(c.Cluster, pathHostHealth, baselines.Health)
 	local.Handle(c.Cluster, pathHostBlame, a.answerBlame)
 	local.Handle(c.Cluster, pathHostLinked, a.answerLinked)

@@ -118,6 +118,9 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	if err := a.planFallback(ctx, &p.HostWork, f.Needs); err != nil {
 		return p, err
 	}
+	if p.Undo != nil && !order.Undo { // a kernel's pin outlasts `undo: true`
+		p.Undo.Stays = staysOf(f.Needs, p.Packages)
+	}
 	services, err := a.Host.Services(ctx)
 	if err != nil {
 		return p, err

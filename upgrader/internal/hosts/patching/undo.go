@@ -57,8 +57,10 @@ func (t *turn) renewWayBack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = t.System.Freeze(ctx, t.patchID(), keep, t.order)
-	return step.FinalIfRefused(err)
+	if _, err := t.System.Freeze(ctx, t.patchID(), keep, t.order); err != nil {
+		return step.FinalIfRefused(err)
+	}
+	return t.look(ctx)
 }
 
 func (t *turn) patchesToKeep() ([]string, error) {

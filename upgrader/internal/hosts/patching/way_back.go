@@ -1,0 +1,206 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+)
+
+// This file keeps a run from going on with less protection than its plan has shown.
+//
+// A host remembers its answer to a dry run, which is the plan that an operator confirms. The checks of the run carry the ways
+// back of that answer into the record. The turn compares the record with the host, and waits while a way back is missing.
+
+// shownFor is how long a dry run counts as the plan of a run with the same order.
+const shownFor = 24 * time.Hour
+
+const whyUndoOff = "undo is off in " + system.ConfigFile
+
+// shownPlan is a host's answer to a dry run.
+type shownPlan struct {
+	work model.HostWork
+	at   time.Time
+}
+
+// orderKey identifies the options that decide a host's work.
+func orderKey(order model.HostRun) string {
+	return fmt.Sprint(order.Patch, order.Undo, order.Security, order.Offline, order.Reboot, order.Packages)
+}
+
+// dryRun returns this host's plan, and remembers it.
+func (a *Agent) dryRun(ctx context.Context, q planRequest) (hostPlan, error) {
+	p, err := a.plan(ctx, "", q)
+	if err != nil {
+		return p, err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.shown, func(_ string, s shownPlan) bool { return time.Since(s.at) > shownFor })
+	a.shown[orderKey(q.HostRun)] = shownPlan{model.HostWork{Packages: p.Packages, Undo: p.Undo}, time.Now()}
+	return p, nil
+}
+
+// asShown returns a run's work with the ways back that its dry run has shown, even if they are gone. Nobody confirms the run of
+// a schedule, so its own checks are its plan.
+func (a *Agent) asShown(order model.HostRun, w model.HostWork) model.HostWork {
+	a.mu.Lock()
+	shown := a.shown[orderKey(order)]
+	a.mu.Unlock()
+	if shown.work.Undo == nil || time.Since(shown.at) > shownFor || order.Scheduled != nil || order.Undo {
+		return w
+	}
+	undoable := hostrun.Undoable(shown.work)
+	var promised []string
+	for _, one := range w.Packages {
+		if slices.ContainsFunc(undoable, func(old model.PackageChange) bool { return old.Name == one.Name && old.To == one.To }) {
+			promised = append(promised, one.Name)
+		}
+	}
+	lacksFallback := w.Undo == nil || w.Undo.NoFallback != ""
+	bootsKernel := w.Reboot || system.HasKernel(w.Packages)
+	owesFallback := shown.work.Undo.Fallback != "" && lacksFallback && bootsKernel
+	if len(promised) == 0 && !owesFallback {
+		return w
+	}
+	undo := *cmp.Or(w.Undo, &model.HostUndo{Stays: allStay(w.Packages)})
+	undo.Stays = narrowStays(undo.Stays, func(name string) bool { return !slices.Contains(promised, name) })
+	if owesFallback {
+		undo.Fallback = w.Before.Kernel
+		undo.NoFallback = ""
+	}
+	w.Undo = &undo
+	return w
+}
+
+// allStay describes the packages of a host that keeps no old versions.
+func allStay(changes []model.PackageChange) []model.Staying {
+	if len(changes) == 0 {
+		return nil
+	}
+	return []model.Staying{{Packages: system.NamesOf(changes), Why: whyUndoOff}}
+}
+
+// narrowStays returns the part of stays that is about the wanted packages.
+func narrowStays(stays []model.Staying, wanted func(name string) bool) (narrowed []model.Staying) {
+	for _, s := range stays {
+		var names []string
+		for _, name := range s.Packages {
+			if wanted(name) {
+				names = append(names, name)
+			}
+		}
+		if len(names) > 0 {
+			narrowed = append(narrowed, model.Staying{Packages: names, Why: s.Why})
+		}
+	}
+	return narrowed
+}
+
+// staysOf returns the changes that a host could not take back.
+func staysOf(n host.Needs, changes []model.PackageChange) []model.Staying {
+	if n.WayBack == nil {
+		return allStay(changes)
+	}
+	return n.WayBack.Stays
+}
+
+// lostPackages describes the packages that can go back by the plan, and no longer by the turn's last look at the host.
+func (t *turn) lostPackages() []string {
+	if !t.needs.Pending || t.needs.Installing || t.order.Undo {
+		return nil
+	}
+	planned := system.NamesOf(hostrun.Undoable(t.work))
+	return hostrun.StayNotes(narrowStays(staysOf(t.needs, t.work.Packages), func(name string) bool { return slices.Contains(planned, name) }))
+}
+
+// whyNoFallback says why the fallback kernel of the plan is gone, or returns "".
+func (t *turn) whyNoFallback(ctx context.Context) (string, error) {
+	trial := t.needs.Trial
+	if t.work.Undo == nil || t.work.Undo.Fallback == "" || trial.Stage != boot.Unpinned {
+		return "", nil
+	}
+	if t.needs.Pending && !trial.Wanted && !trial.Allowed {
+		return system.ConfigFile + " allows no trial boot", nil
+	}
+	now := t.work
+	now.Undo = &model.HostUndo{}
+	err := t.agent.planFallback(ctx, &now, t.needs)
+	return now.Undo.NoFallback, step.FinalIfRefused(err)
+}
+
+// lostWayBack is the error of a host that has less protection than its plan has shown.
+type lostWayBack struct{ error }
+
+// checkWayBack returns a lostWayBack unless the host has all ways back of its plan, or the run accepts their loss.
+func (t *turn) checkWayBack(ctx context.Context) error {
+	if err := t.renewWayBack(ctx); err != nil {
+		return err
+	}
+	lost := t.lostPackages()
+	noFallback, err := t.whyNoFallback(ctx)
+	if err != nil {
+		return err
+	}
+	if noFallback != "" {
+		lost = append(lost, "no fallback kernel: "+noFallback)
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	if !slices.Contains(t.Options.Ignore, hostrun.FindingUndo) {
+		return lostWayBack{fmt.Errorf("%s has lost a way back that the plan showed: %s. To go on without it: "+
+			"`theseus run resume %s --ignore %s`; or stop the run, remove the cause, and start again",
+			t.Self.Name, strings.Join(lost, "; "), target.Short(t.Upgrade.ID), hostrun.FindingUndo)}
+	}
+	undo := undoOf(&t.work) // the turn must record the protection that it really has
+	undo.Stays = staysOf(t.needs, t.work.Packages)
+	if noFallback != "" {
+		undo.Fallback = ""
+		undo.NoFallback = noFallback
+	}
+	return nil
+}
+
+// Admit gives the turn back if a way back was lost since Ready, which may have been long ago.
+func (t *turn) Admit(ctx context.Context, out executor.Scope) error {
+	if len(t.Journal.Drained) == 0 {
+		err := t.checkWayBack(ctx)
+		if errors.As(err, new(lostWayBack)) {
+			return step.Failure(err.Error())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return t.BaseJob.Admit(ctx, out)
+}
+
+// confirmWayBack is the last check, while another package manager delays the installation. It fails the turn, since a
+// host must not wait with its services stopped.
+func (t *turn) confirmWayBack(ctx context.Context) error {
+	if t.work.Undo == nil || slices.Contains(t.Options.Ignore, hostrun.FindingUndo) {
+		return nil
+	}
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	if lost := t.lostPackages(); len(lost) > 0 {
+		return step.Failure("nothing was installed, because a way back that the plan showed is lost: " + strings.Join(lost, "; ") +
+			"; start the patch again")
+	}
+	return nil
+}
