@@ -47,11 +47,13 @@ func TestRegistration_OfUnit(t *testing.T) {
 }
 
 func TestRegistration_TooOld(t *testing.T) {
-	const text = "unit: app.service\nrunning-version: echo 5.0.3\nhealthy: 'true # theseus recipe redis healthy'"
+	const text = "unit: app.service\nrunning-version: echo 5.0.3\nhealthy: theseus recipe redis healthy"
 	const tooOld = "is for Redis 6.0 and later, and this instance runs 5.0.3"
 	fakehost.Run(t, func(h *fakehost.Host) {
 		FakeCommands(h)
-		h.Unit(AppUnit, nil)
+		h.Files("/tools/theseus=#!/bin/sh\n")
+		h.Check(os.Chmod("/tools/theseus", 0o755))
+		h.Setenv("PATH", "/tools:"+os.Getenv("PATH"))
 		r := Must(PlanRegistration(h.Context(), "", "n1", Must(manifest.ParseRegistered([]byte(text), "app", nil))))
 		_, _, err := r.Try(h.Context())
 		h.Fails(err, tooOld)

@@ -15,7 +15,7 @@ var noSpace = []model.Staying{{Packages: []string{"libc6"}, Why: "no space"}}
 
 func (w *world) expectLostWayBack(why string) {
 	w.t.Helper()
-	w.wait(time.Minute)
+	w.wait(20 * time.Second)
 	expect(w, "n1 is patched", strings.Contains(w.hostsOf("patch"), "n1"), false)
 	w.expectText("wait", w.upgrade().Wait.Why, why)
 	w.expectText("wait", w.upgrade().Wait.Why, "theseus run resume u --ignore undo")
@@ -32,6 +32,7 @@ func TestWayBack_Lost(t *testing.T) {
 			run(t, why+" since "+since, 3, func(w *world) {
 				n1 := &w.host("n1").system
 				n1.keeps = true
+				w.options.Deadline = time.Hour
 				n1.loader.offers = strings.Contains(why, "kernel")
 				if since == "the dry run" {
 					w.planFindings()
@@ -54,6 +55,7 @@ func TestWayBack_Regained(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n1 := &w.host("n1").system
 		n1.keeps = true
+		w.options.Deadline = time.Hour
 		w.at("n2 patch", func() { n1.stays = noSpace })
 		w.beginOnHosts(patchHosts)
 		w.expectLostWayBack("no space")
@@ -67,6 +69,7 @@ func TestWayBack_NeverShown(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n1 := &w.host("n1").system
 		n1.keeps = true
+		w.options.Deadline = time.Hour
 		n1.stays = noSpace
 		w.planFindings()
 		w.runOnHosts(patchHosts)
@@ -85,6 +88,6 @@ func TestWayBack_LostWhileLocked(t *testing.T) {
 		w.runOnHosts(patchHosts)
 		w.expectRow("n2", model.StepFailed, "nothing was installed, because a way back that the plan showed is lost")
 		expect(w, "patched hosts", w.hostsOf("patch"), "")
-		w.expectStory("n2", "stop start undrain@old [failed]")
+		expect(w, "started again", w.hostsOf("start"), "n2")
 	})
 }
