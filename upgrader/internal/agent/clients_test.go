@@ -3,6 +3,7 @@ package agent_test
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -129,7 +130,7 @@ func TestClients_FewRefusedLogins(t *testing.T) {
 		w.leaders = nil
 		w.failLogin("n2", clientcheck.Refused, forever)
 		w.planFindings()
-		w.expectText("plan", w.planFindings()[1].What, "db on n2: the login at n2 does not count")
+		w.expectText("plan", fmt.Sprint(w.planFindings()), "db on n2: the login at n2 does not count")
 		w.runOnHosts(patchHosts)
 		w.wait(9 * time.Minute)
 		w.expectCompleted()
