@@ -29,7 +29,8 @@ func (c *Client) PauseRun(ctx context.Context, id string) (Upgrade, error) {
 }
 
 // ResumeRun continues a paused run, or repeats a failed one with its options. For that, o may have Exclude and Ignore.
-// A working run takes only [model.IgnoreNetwork], [model.IgnoreLosses], [model.IgnoreAlerts], [model.IgnoreBlackout] or "undo".
+// A working run takes only [model.IgnoreNetwork], [model.IgnoreLosses], [model.IgnoreAlerts], [model.IgnoreBlackout] or
+// [model.IgnoreUndo].
 func (c *Client) ResumeRun(ctx context.Context, id string, o RunOptions) (Upgrade, error) {
 	return c.steerRun(ctx, id, "resume", o)
 }

@@ -84,6 +84,9 @@ const IgnoreNetwork = "network"
 // IgnoreLosses in Options.Ignore accepts every loss of a first host that would hold the other hosts, including those of IgnoreNetwork.
 const IgnoreLosses = "losses"
 
+// IgnoreUndo in Options.Ignore lets a host go on that has lost a way back since the plan.
+const IgnoreUndo = "undo"
+
 // Accepts reports whether a run goes on despite the losses that IgnoreNetwork or IgnoreLosses names.
 func (o Options) Accepts(losses string) bool {
 	return slices.Contains(o.Ignore, losses) || slices.Contains(o.Ignore, IgnoreLosses)

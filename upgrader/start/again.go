@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
@@ -52,7 +51,7 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 func checkOnlyWaits(up *model.Upgrade, ignore []string) error {
 	waits := []string{model.IgnoreBlackout, model.IgnoreAlerts}
 	if kind.Of(up).TakesHost {
-		waits = append(waits, model.IgnoreNetwork, model.IgnoreLosses, hostrun.FindingUndo)
+		waits = append(waits, model.IgnoreNetwork, model.IgnoreLosses, model.IgnoreUndo)
 	}
 	for _, name := range ignore {
 		switch {

@@ -15,7 +15,7 @@ const (
 	FindingMounts       = "mounts"
 	FindingPackages     = "packages"
 	FindingSeries       = "series"
-	FindingUndo         = "undo"
+	FindingUndo         = model.IgnoreUndo
 	FindingUnprotected  = "unprotected"
 )
 
