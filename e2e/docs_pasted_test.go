@@ -49,8 +49,9 @@ var (
 	}
 	onClusters = []document{
 		{"reference/cli.md", ""},
-		{"upgrade.md#Meet a package's requirements", ""},
-		{"upgrade.md#Scheduling", "theseus system upgrade stage theseus-1.1.0.zip"},
+		{"upgrade.md", "export " + asOnTerminal},
+		{"packages.md#Meet a package's requirements", ""},
+		{"reference/runs.md#A later start", "theseus system upgrade stage theseus-1.1.0.zip"},
 		{"reference/migrations.md#Jobs", "theseus system upgrade unstage"},
 		{"packages.md#Catalogs", "theseus package sign theseus-1.0.0.zip --key packages.key"},
 		{"access.md", ""},
