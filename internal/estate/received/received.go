@@ -132,3 +132,8 @@ func (h Host) LastUndoable() (_ Installation, found bool) {
 	}
 	return Installation{}, false
 }
+
+// PatchedSince reports whether the newest installation belongs to another patch than one that has reached the host.
+func (h Host) PatchedSince(patch string) bool {
+	return len(h) > 0 && h[0].Patch != "" && h[0].Patch != patch
+}

@@ -57,6 +57,7 @@ func (f facts) illHost(id, since string) (w wait) {
 			up.Status() == "working" && hostrun.Is(up) && up.Archive.Hosts.Undo,
 			dispatch.Baking(up) && slices.Contains(up.Options.First, id), hostrun.Is(up) && needsRepair(f.Picture, up, *row):
 			return wait{}
+		case f.received[id].PatchedSince(hostrun.PatchID(up)): // the later patch may have replaced this run's updates
 		case up.Phase != model.PhaseFinished && !row.Verified && relapsed(f.Picture, up, *row):
 			w = f.newWait("relapsed", "ill/"+up.ID, up.ID, since, "", id)
 		}

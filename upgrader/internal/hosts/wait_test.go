@@ -332,6 +332,10 @@ func TestWaits_Together(t *testing.T) {
 			s.failed("2", "")
 			s.ill("1", "r")
 		},
+		"[ill/later]": func(s *scene) { // the undo of r would do nothing
+			s.failed("1", "").Step = model.StepDone
+			s.ill("1", "later")
+		},
 	} {
 		s := newScene(t)
 		arrange(s)
