@@ -371,6 +371,8 @@ func (y *year) operate(name string, order model.HostRun, options string) {
 	})
 	lost, bad := false, y.regressions()
 	wentForward := y.judge.wentForward
+	deadAgents := len(y.withDefect(killsAgent))
+	dbDown := !slices.ContainsFunc(y.staging(), func(m *member) bool { return !m.broken })
 	y.until(name, func() bool {
 		for _, m := range y.withDefect(losesHost) {
 			if up := y.ByID(id); up != nil && up.TurnOf(m.id) != nil && up.Member(m.id).Overdue {
@@ -381,7 +383,9 @@ func (y *year) operate(name string, order model.HostRun, options string) {
 		return y.ByID(id) == nil || y.ByID(id).Status() != "working"
 	})
 	partCure := order.Undo && y.regressions() > 0 && y.regressions() < bad
-	mayFail := lost || partCure || y.judge.wentForward > wentForward
+	// While db lacks its quorum, no turn can blame an old version for a dead unit. The undo then fails in its verification.
+	metBadAgent := order.Undo && dbDown && len(y.withDefect(killsAgent)) > deadAgents
+	mayFail := lost || partCure || metBadAgent || y.judge.wentForward > wentForward
 	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed && !mayFail {
 		y.fail("%s has failed: %s", name, up.Final)
 	}
