@@ -32,7 +32,7 @@ type Host struct {
 	Batches  map[int]Batch      `json:"batches,omitempty"`
 	Clocks   Clocks             `json:"clocks,omitempty"` // as they stood when the packages were last seen
 	Offers   []Offer            `json:"offers,omitempty"`
-	Down     string             `json:"down,omitempty"` // names the units that ran before its updates, and no longer do
+	Down     string             `json:"down,omitempty"` // describes a unit that its updates have left down, or their unaccepted losses
 }
 
 // Package is an installed binary.

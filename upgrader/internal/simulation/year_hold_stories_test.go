@@ -173,6 +173,16 @@ var holdStories = map[string]yearStory{
 		y.windowWithWaiver()
 		y.want(y.production(), "tool3=1")
 	}},
+	"waiver of a bake that ends before a lost route counts": {"", func(y *year) {
+		y.release("tool4", losesRoute)
+		y.skipTo(y.nextOpening().Add(-2 * time.Second))
+		y.until("the bake stands", func() bool { return y.Upgrade != nil && y.Upgrade.Bake != nil && y.Upgrade.Bake.Wait != nil })
+		y.approveEarly(true)
+		y.stopRuns()
+		y.unheard(y.window)
+		y.want(y.production(), "tool4=0")
+		y.open = nil
+	}},
 }
 
 func TestYear_Holds(t *testing.T) { playStories(t, holdStories) }

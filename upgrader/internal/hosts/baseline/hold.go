@@ -48,6 +48,29 @@ func (k *Keeper) unacceptedLosses(ctx context.Context, run string) (held, error)
 	return w.losses(now), err
 }
 
+// LeftLosses describes the losses that ended runs have left on this host, and that nobody has accepted. It returns "" for none.
+func (k *Keeper) LeftLosses(ctx context.Context) (string, error) {
+	if !k.hasWatches() {
+		return "", nil
+	}
+	if _, _, err := k.tidyWatches(ctx); err != nil {
+		return "", err
+	}
+	w, err := k.readWatches() // unlike tidyWatches, also during a turn or a maintenance
+	if err != nil || len(w.Lost)+len(w.Remembered) == 0 {
+		return "", err
+	}
+	now, err := k.System.Condition(ctx)
+	if err != nil {
+		return "", err
+	}
+	if now, err = k.forWatches(ctx, now); err != nil {
+		return "", err
+	}
+	w.Runs = nil // an open run judges its own losses
+	return natural.List(w.losses(now).all(), 2), nil
+}
+
 func (k *Keeper) unacceptedOfNetwork(ctx context.Context, run string) ([]string, error) {
 	lost, err := k.unacceptedLosses(ctx, run)
 	return lost.Network, err

@@ -26,7 +26,7 @@ type Keeper struct {
 	baselines *baseline.Keeper
 	inventory *inventory.Watcher
 	busy      chan struct{} // holds a value while the record is being changed
-	hasDown   atomic.Bool   // the record names a unit that is down
+	hasDown   atomic.Bool   // the record names a unit that is down, or a loss
 }
 
 // New returns a Keeper that answers other members. Call Run too.

@@ -51,10 +51,12 @@ func (k *Keeper) observe(ctx context.Context, d *draft) error {
 		down, err = k.baselines.NoteUnits(ctx, changed && d.isFirst)
 	}
 	h.Down = ""
-	if d.isFirst {
-		h.Down = down
-		d.Withhold = d.entriesFor(dropped, sources, k.Self.Name)
+	if err != nil || !d.isFirst {
+		return err
 	}
+	lost, err := k.baselines.LeftLosses(ctx)
+	h.Down = cmp.Or(down, lost)
+	d.Withhold = d.entriesFor(dropped, sources, k.Self.Name)
 	return err
 }
 
