@@ -17,6 +17,7 @@ func (w *world) expectLostWayBack(why string) {
 	w.t.Helper()
 	w.wait(20 * time.Second)
 	expect(w, "n1 is patched", strings.Contains(w.hostsOf("patch"), "n1"), false)
+	w.expectText("wait", w.upgrade().Wait.Why, "n1 waits, and nothing has stopped there")
 	w.expectText("wait", w.upgrade().Wait.Why, why)
 	w.expectText("wait", w.upgrade().Wait.Why, "theseus run resume u --ignore undo")
 }
@@ -28,16 +29,22 @@ func TestWayBack_Lost(t *testing.T) {
 		"no fallback kernel: no GRUB":   func(os *operatingSystem) { os.loader.fails = map[boot.Step]string{boot.StepPlan: "no GRUB"} },
 	}
 	for why, lose := range losses {
-		for _, since := range []string{"the dry run", "the checks"} {
+		for _, since := range []string{"the dry run", "a restart", "the checks"} {
 			run(t, why+" since "+since, 3, func(w *world) {
 				n1 := &w.host("n1").system
 				n1.keeps = true
 				w.options.Deadline = time.Hour
 				n1.loader.offers = strings.Contains(why, "kernel")
-				if since == "the dry run" {
+				switch since {
+				case "the dry run":
 					w.planFindings()
 					lose(n1)
-				} else {
+				case "a restart":
+					w.planFindings()
+					w.host("n1").crash(time.Second)
+					w.wait(5 * time.Second)
+					lose(n1)
+				default:
 					w.at("n2 patch", func() { lose(n1) })
 				}
 				w.beginOnHosts(patchHosts)

@@ -82,7 +82,9 @@ func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, err
 	plan.Findings = append(plan.Findings, a.successorFindings(ctx, p.Members, *up, a.Self.ID, &plan)...)
 	w := fsm.HostWorkAt(p.Cluster.Level, plan.HostWork)
 	note := strings.Join(append([]string{a.Self.Name + ": plan: " + hostrun.Describe(w)}, hostrun.UndoNotes(w)...), "; ")
-	w = a.asShown(q.HostRun, w)
+	if w, err = a.asShown(q.HostRun, w); err != nil {
+		return nil, err
+	}
 	return executor.Refusals(plan.Findings, up.Options),
 		a.Ledger().Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: note})
 }

@@ -31,17 +31,16 @@ type Agent struct {
 	inventory *inventory.Watcher
 	proofs    *proving.Keeper
 	renewed   atomic.Pointer[renewal]
+	shownMu   sync.Mutex // held while the file of dry runs changes
 
-	mu         sync.Mutex           // guards the fields below
-	cancelTurn context.CancelFunc   // of the last task of a turn
-	noted      map[string]string    // by run, the last line that noteOnce wrote
-	shown      map[string]shownPlan // by orderKey, the last dry run
+	mu         sync.Mutex         // guards the fields below
+	cancelTurn context.CancelFunc // of the last task of a turn
+	noted      map[string]string  // by run, the last line that noteOnce wrote
 }
 
 // New returns an Agent that answers other members. Call ReportContact and KeepProofs too.
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Watcher) *Agent {
-	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{},
-		shown: map[string]shownPlan{}}
+	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
 	a.proofs = proving.New(c, baselines, packages)
 	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
 	local.Handle(c.Cluster, pathHostPlan, a.dryRun)

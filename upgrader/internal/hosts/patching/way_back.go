@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -17,12 +17,13 @@ import (
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 )
 
 // This file keeps a run from going on with less protection than its plan has shown.
 //
-// A host remembers its answer to a dry run, which is the plan that an operator confirms. The checks of the run carry the ways
+// A host stores its answer to a dry run, which is the plan that an operator confirms. The checks of the run carry the ways
 // back of that answer into the record. The turn compares the record with the host, and waits while a way back is missing.
 
 // shownFor is how long a dry run counts as the plan of a run with the same order.
@@ -32,8 +33,22 @@ const whyUndoOff = "undo is off in " + system.ConfigFile
 
 // shownPlan is a host's answer to a dry run.
 type shownPlan struct {
-	work model.HostWork
-	at   time.Time
+	Work model.HostWork `json:"work"`
+	At   time.Time      `json:"at"`
+}
+
+func (a *Agent) shownPath() string { return filepath.Join(a.DataDir, "host-plans.json") }
+
+// readShown returns the last dry runs that still count, by orderKey.
+func (a *Agent) readShown() (map[string]shownPlan, error) {
+	stored, err := journal.Read[map[string]shownPlan](a.shownPath(), "take the last dry runs as void")
+	current := map[string]shownPlan{}
+	for key, plan := range stored {
+		if time.Since(plan.At) <= shownFor {
+			current[key] = plan
+		}
+	}
+	return current, err
 }
 
 // orderKey identifies the options that decide a host's work.
@@ -41,29 +56,37 @@ func orderKey(order model.HostRun) string {
 	return fmt.Sprint(order.Patch, order.Undo, order.Security, order.Offline, order.Reboot, order.Packages)
 }
 
-// dryRun returns this host's plan, and remembers it.
+// dryRun returns this host's plan, and stores it.
 func (a *Agent) dryRun(ctx context.Context, q planRequest) (hostPlan, error) {
 	p, err := a.plan(ctx, "", q)
 	if err != nil {
 		return p, err
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	maps.DeleteFunc(a.shown, func(_ string, s shownPlan) bool { return time.Since(s.at) > shownFor })
-	a.shown[orderKey(q.HostRun)] = shownPlan{model.HostWork{Packages: p.Packages, Undo: p.Undo}, time.Now()}
+	a.shownMu.Lock()
+	defer a.shownMu.Unlock()
+	shown, err := a.readShown()
+	if err != nil {
+		return p, err
+	}
+	shown[orderKey(q.HostRun)] = shownPlan{Work: model.HostWork{Packages: p.Packages, Undo: p.Undo}, At: time.Now()}
+	if err := journal.Write(a.shownPath(), shown); err != nil {
+		return p, fmt.Errorf("store the plan: %w", err)
+	}
 	return p, nil
 }
 
 // asShown returns a run's work with the ways back that its dry run has shown, even if they are gone. Nobody confirms the run of
 // a schedule, so its own checks are its plan.
-func (a *Agent) asShown(order model.HostRun, w model.HostWork) model.HostWork {
-	a.mu.Lock()
-	shown := a.shown[orderKey(order)]
-	a.mu.Unlock()
-	if shown.work.Undo == nil || time.Since(shown.at) > shownFor || order.Scheduled != nil || order.Undo {
-		return w
+func (a *Agent) asShown(order model.HostRun, w model.HostWork) (model.HostWork, error) {
+	if order.Scheduled != nil || order.Undo {
+		return w, nil
 	}
-	undoable := hostrun.Undoable(shown.work)
+	all, err := a.readShown()
+	shown := all[orderKey(order)].Work
+	if err != nil || shown.Undo == nil {
+		return w, err
+	}
+	undoable := hostrun.Undoable(shown)
 	var promised []string
 	for _, one := range w.Packages {
 		if slices.ContainsFunc(undoable, func(old model.PackageChange) bool { return old.Name == one.Name && old.To == one.To }) {
@@ -72,9 +95,9 @@ func (a *Agent) asShown(order model.HostRun, w model.HostWork) model.HostWork {
 	}
 	lacksFallback := w.Undo == nil || w.Undo.NoFallback != ""
 	bootsKernel := w.Reboot || system.HasKernel(w.Packages)
-	owesFallback := shown.work.Undo.Fallback != "" && lacksFallback && bootsKernel
+	owesFallback := shown.Undo.Fallback != "" && lacksFallback && bootsKernel
 	if len(promised) == 0 && !owesFallback {
-		return w
+		return w, nil
 	}
 	undo := *cmp.Or(w.Undo, &model.HostUndo{Stays: allStay(w.Packages)})
 	undo.Stays = narrowStays(undo.Stays, func(name string) bool { return !slices.Contains(promised, name) })
@@ -83,7 +106,7 @@ func (a *Agent) asShown(order model.HostRun, w model.HostWork) model.HostWork {
 		undo.NoFallback = ""
 	}
 	w.Undo = &undo
-	return w
+	return w, nil
 }
 
 // allStay describes the packages of a host that keeps no old versions.
@@ -162,9 +185,9 @@ func (t *turn) checkWayBack(ctx context.Context) error {
 		return nil
 	}
 	if !slices.Contains(t.Options.Ignore, hostrun.FindingUndo) {
-		return lostWayBack{fmt.Errorf("%s has lost a way back that the plan showed: %s. To go on without it: "+
-			"`theseus run resume %s --ignore %s`; or stop the run, remove the cause, and start again",
-			t.Self.Name, strings.Join(lost, "; "), target.Short(t.Upgrade.ID), hostrun.FindingUndo)}
+		return lostWayBack{fmt.Errorf("%s waits, and nothing has stopped there: a way back that the plan showed is lost. "+
+			"Stop the run, remove the cause and start again, or go on with `theseus run resume %s --ignore %s`. Cause: %s",
+			t.Self.Name, target.Short(t.Upgrade.ID), hostrun.FindingUndo, strings.Join(lost, "; "))}
 	}
 	undo := undoOf(&t.work) // the turn must record the protection that it really has
 	undo.Stays = staysOf(t.needs, t.work.Packages)
