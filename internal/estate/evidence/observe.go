@@ -52,11 +52,27 @@ func Observe(old Host, s model.HostStatus, now time.Time) (h Host, changes []mod
 	if old.Heard < model.Stamp(now.Add(-silence)) {
 		changes = append(changes, model.HostChange{Kind: model.ChangeSilence, Began: old.Heard, Ended: h.Heard})
 	}
+	switched := switchedManager(old, h)
+	if switched {
+		old.Installed = h.Installed
+		old.Turns = nil
+	}
 	if found := unexplained(old, h); found.Packages != nil || found.Booted != "" {
 		changes = append(changes, found)
 	}
 	differs := !slices.Equal(old.Pending, h.Pending) || !reflect.DeepEqual(old.Fixes, h.Fixes) || Settled(s) && old.Settled != old.Heard
-	return h, changes, differs || changes != nil || old.Turns != nil || old.Heard < model.Stamp(now.Add(-heartbeat))
+	return h, changes, switched || differs || changes != nil || old.Turns != nil || old.Heard < model.Stamp(now.Add(-heartbeat))
+}
+
+// switchedManager reports whether two observations come from different package managers, as after a change of host.yaml.
+// Their lists then have no key in common, because apt and dnf name the architectures differently.
+func switchedManager(old, h Host) bool {
+	for key := range h.Installed {
+		if _, known := old.Installed[key]; known {
+			return false
+		}
+	}
+	return len(old.Installed) > 0 && len(h.Installed) > 0
 }
 
 // pendingSince is like firstSeen, but an update loses the age of a superseded version once that is installed.

@@ -96,3 +96,11 @@ func TestObserve_HeartbeatAndSilence(t *testing.T) {
 		}
 	}
 }
+
+func TestObserve_OtherPackageManagerIsRecorded(t *testing.T) {
+	h, _, _ := Observe(Host{}, having(""), hour(0))
+	rpms := model.HostStatus{Installed: map[string]string{"rpm:x86_64": "1"}}
+	if _, changes, due := Observe(h, rpms, hour(1)); changes != nil || !due {
+		t.Errorf("got the changes %+v; due: %t", changes, due)
+	}
+}
