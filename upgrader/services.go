@@ -32,7 +32,12 @@ func (u *Upgrader) openServices() {
 		ServiceRoot:  u.ServiceRoot,
 		PackageStamp: func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
 		PackageSources: func(ctx context.Context) map[string]string {
-			return installer.Manager(system.PeekConfig(u.ServiceRoot)).Builds(ctx).Sources()
+			manager, err := calls.PackageManager(ctx)
+			if err != nil {
+				u.Log.Warn("could not find the sources of this host's packages", "error", err)
+				return nil
+			}
+			return manager.Builds(ctx).Sources()
 		},
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.migrator = services.NewMigrator(u.agent.Services.Config, calls)

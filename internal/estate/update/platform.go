@@ -29,9 +29,15 @@ func platform(id, release, architecture string) Platform {
 	return Platform(cmp.Or(id, "linux") + " " + release + " " + architecture)
 }
 
+// HasRPMs reports whether the platform's packages are rpms.
+func (p Platform) HasRPMs() bool {
+	parts := strings.Fields(string(p))
+	return len(parts) == 3 && strings.Trim(parts[1], digits) == ""
+}
+
 // Compare orders two versions of a package.
 func (p Platform) Compare(a, b string) int {
-	if parts := strings.Fields(string(p)); len(parts) == 3 && strings.Trim(parts[1], digits) == "" {
+	if p.HasRPMs() {
 		return rpm.Compare(a, b)
 	}
 	return deb.Compare(a, b)

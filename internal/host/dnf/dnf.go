@@ -35,6 +35,9 @@ func Chosen(c system.Config) bool {
 	return c.PackageManager == "dnf" || onlyDnf
 }
 
+// BesideApt reports whether the host has both package managers.
+func BesideApt() bool { return disk.Exists("/usr/bin/apt-get") && disk.Exists("/usr/bin/dnf") }
+
 // Check implements pkgmgr.Manager.
 func (Manager) Check(ctx context.Context) error {
 	if path, _ := filepath.EvalSymlinks("/usr/bin/dnf"); path == "" || filepath.Base(path) == "dnf5" {

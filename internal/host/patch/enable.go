@@ -16,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
-	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // Enable allows patches and reboots of the host below root, by creating host.yaml. It keeps an existing file,
@@ -128,13 +127,9 @@ func (l Local) hostConfig() (system.Config, error) {
 	if err := disk.CheckProtected(root, file); err != nil {
 		return system.Config{}, err
 	}
-	text, err := textfile.ReadFile(file, textfile.Limit)
+	c, err := system.ReadConfig(root)
 	if err != nil {
-		return system.Config{}, host.Refused("%v", err)
-	}
-	c, err := system.ParseConfig(text)
-	if err != nil {
-		return c, host.Refused("%s, %v", file, err)
+		return c, host.Refused("%v", err)
 	}
 	return c, nil
 }

@@ -27,6 +27,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	if s.Enabled = err == nil; !s.Enabled && l.Enabled() {
 		s.Warnings = []string{err.Error()}
 	}
+	s.Platform = string(l.Platform())
 	n, err := l.needs(ctx, nil)
 	if err != nil {
 		return s, err
@@ -74,7 +75,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	return s, err
 }
 
-// Platform returns the host's platform. It needs no root.
+// Platform returns the host's platform. On a host with both package managers, it is right only for a user who can read host.yaml.
 func (l Local) Platform() update.Platform {
 	id, version := pkgmgr.OSRelease("ID"), pkgmgr.OSRelease("VERSION_ID")
 	if l.packageManager() == (dnf.Manager{}) {

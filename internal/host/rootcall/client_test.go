@@ -1,9 +1,16 @@
 package rootcall
 
 import (
+	"encoding/json"
+	"net"
 	"os"
+	"sync/atomic"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/dnf"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	. "github.com/theseusd/theseus/internal/testrig/hosttest"
@@ -27,4 +34,39 @@ func TestFrozen_OldHelperHasUnknownFixes(t *testing.T) {
 	if got := a.frozen(false).Fixes; len(got) != 1 || got[0].Unknown == "" {
 		t.Errorf("got %v, want unknown ids", got)
 	}
+}
+
+// answerStatus plays a root helper whose host has a platform.
+func answerStatus(l net.Listener, platform *atomic.Pointer[string]) {
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			return
+		}
+		json.NewDecoder(conn).Decode(new(Request))
+		json.NewEncoder(conn).Encode(Response{Level: HelperLevel, Status: model.HostStatus{Platform: *platform.Load()}})
+		conn.Close()
+	}
+}
+
+func TestPackageManager_ClosedSettings(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Files("/usr/bin/apt-get*", "/usr/bin/dnf*", "/run/", system.ConfigFile+"=package-manager: dnf")
+		h.Check(os.Chmod(system.ConfigFile, 0o600))
+		c := Open(host.Config{})
+		byRoot, _ := c.local.Status(h.Context()) // it fails later, on this empty host
+		var platform atomic.Pointer[string]
+		platform.Store(&byRoot.Platform)
+		l := Must(net.Listen("unix", host.HelperSocket))
+		defer l.Close()
+		h.Check(os.Chmod(host.HelperSocket, 0o666))
+		go answerStatus(l, &platform)
+		h.AsNobody(func() {
+			fakehost.Equal(h, update.Platform(Must(c.Status(h.Context())).Platform).HasRPMs(), true)
+			fakehost.Equal(h, Must(c.PackageManager(h.Context())) == dnf.Manager{}, true)
+			platform.Store(new(""))
+			_, err := c.PackageManager(h.Context())
+			h.Fails(err, "permission denied, and the root helper is too old")
+		})
+	})
 }

@@ -8,11 +8,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/dnf"
+	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -35,8 +39,29 @@ func (c Client) unused() bool {
 
 func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
 	s, err := c.status(ctx)
-	s.Platform = string(c.local.Platform()) // after an error too
+	if s.Platform == "" { // the root helper is older, or has not answered
+		s.Platform = string(c.local.Platform())
+	}
 	return s, err
+}
+
+// PackageManager returns the package manager that patches this host. The root helper tells it if host.yaml has a choice to make,
+// and this user cannot read the file.
+func (c Client) PackageManager(ctx context.Context) (pkgmgr.Manager, error) {
+	config, readErr := system.ReadConfig(c.local.Root)
+	if readErr == nil || !dnf.BesideApt() {
+		return installer.Manager(config), nil
+	}
+	s, err := c.status(ctx)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%w, and %w", readErr, err)
+	case s.Platform == "":
+		return nil, fmt.Errorf("%w, and the root helper is too old to tell its package-manager: %s", readErr, host.UpdateHelper)
+	case update.Platform(s.Platform).HasRPMs():
+		return dnf.Manager{}, nil
+	}
+	return apt.Manager{}, nil
 }
 
 func (c Client) status(ctx context.Context) (model.HostStatus, error) {

@@ -2,15 +2,12 @@ package inventory
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
-	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
@@ -32,7 +29,7 @@ const testsLimit = 15 * time.Second
 
 // answerTests repeats the checks whose results are old, since one that fails before a turn does not count in it.
 func (w *Watcher) answerTests(ctx context.Context, _ struct{}) (Tests, error) {
-	tests := Tests{Own: ownTest(w.ServiceRoot + system.ConfigFile)}
+	tests := Tests{Own: ownTest(w.ServiceRoot)}
 	if tests.Own != model.NeedNo {
 		tests.OwnFails = w.monitor.ReviewOwnTest(ctx, monitor.FreshPolls) != ""
 	}
@@ -54,17 +51,10 @@ func isLogin(c clientcheck.Check) bool {
 	return c.Step == "the login" || strings.HasPrefix(c.Step, "a login ")
 }
 
-func ownTest(file string) model.Need {
-	text, err := textfile.ReadFile(file, textfile.Limit)
-	if errors.Is(err, fs.ErrNotExist) {
-		return model.NeedNo
-	}
-	if err != nil { // root may have closed the file to other users
-		return model.NeedUnknown
-	}
-	c, err := system.ParseConfig(text)
+func ownTest(root string) model.Need {
+	c, err := system.ReadConfig(root)
 	switch {
-	case err != nil:
+	case err != nil: // root may have closed the file to other users
 		return model.NeedUnknown
 	case c.Healthy == "":
 		return model.NeedNo

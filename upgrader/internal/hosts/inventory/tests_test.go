@@ -5,13 +5,18 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
 )
 
 func TestOwnTest(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "host.yaml")
-	if got := ownTest(file); got != model.NeedNo {
+	root := t.TempDir()
+	file := root + system.ConfigFile
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if got := ownTest(root); got != model.NeedNo {
 		t.Errorf("without a file: got %s", got)
 	}
 	for text, want := range map[string]model.Need{
@@ -22,7 +27,7 @@ func TestOwnTest(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if got := ownTest(file); got != want {
+		if got := ownTest(root); got != want {
 			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
