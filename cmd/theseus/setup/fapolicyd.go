@@ -34,9 +34,14 @@ func missingRules(dir, dataDir string) string {
 			}
 		}
 	}
-	return fmt.Sprintf(`fapolicyd runs, and by default keeps the member from starting. Put these rules into %s/rules.d/25-theseus.rules, and run `+
-		"`fagenrules --load`"+`:
+	place := "into " + dir + "/rules.d/25-theseus.rules"
+	if _, err := os.Stat(dir + "/fapolicyd.rules"); err == nil { // fagenrules refuses rules in both places
+		place = "at the top of " + dir + "/fapolicyd.rules"
+	}
+	// Before release 1.3, only a restart loads rules.
+	return fmt.Sprintf(`fapolicyd runs, and by default keeps the member from starting. Put these rules %s, and run `+
+		"`systemctl restart fapolicyd`"+`:
   allow perm=any uid=theseus : dir=%s
   allow perm=any uid=theseus : dir=%s/
-  allow perm=any all : dir=/usr/lib/theseus-services/`, fapolicydRules, memberPrograms, filepath.Clean(dataDir))
+  allow perm=any all : dir=/usr/lib/theseus-services/`, place, memberPrograms, filepath.Clean(dataDir))
 }

@@ -27,3 +27,16 @@ func TestMissingRules(t *testing.T) {
 		t.Errorf("the advised rules still cause the warning %q", warning)
 	}
 }
+
+func TestMissingRules_Advice(t *testing.T) {
+	dir := t.TempDir()
+	if got := missingRules(dir, "/srv"); !strings.Contains(got, "/rules.d/25-theseus.rules, and run `systemctl restart fapolicyd`") {
+		t.Errorf("got %q", got)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "fapolicyd.rules"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got := missingRules(dir, "/srv"); !strings.Contains(got, "at the top of "+dir+"/fapolicyd.rules") {
+		t.Errorf("with a single file of rules: got %q", got)
+	}
+}
