@@ -759,6 +759,7 @@ components:
         first: {type: string, description: "the hosts that go first, in the form of on"}
         bake: {type: string, example: 72h, description: how long the first hosts are watched before the others follow}
         requireApproval: {type: boolean, description: the others get only approved updates; needs protocol level 11}
+        more: {type: object, additionalProperties: {type: string}, description: "the options of protocol level 12 and later, by name; docs/reference/runs.md lists all options"}
     Run:
       type: object
       required: [ID, Kind, Status, Hosts]
@@ -1278,6 +1279,7 @@ components:
             first: {type: string}
             bake: {type: string}
             requireApproval: {type: boolean}
+            more: {type: object, additionalProperties: {type: string}}
     PatchScheduleStatus:
       allOf:
         - $ref: "#/components/schemas/PatchSchedule"

@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -97,79 +98,48 @@ type RunOptions struct {
 	Bake     *time.Duration // how long those are watched before the others follow
 
 	RequireApproval bool // in a patch, the others get only approved updates
+
+	// More holds the options of protocol level 12 and later, by their names in the API.
+	More map[string]string
 }
 
 // Names returns the sorted API names of the options that are set.
-func (o RunOptions) Names() []string { return slices.Sorted(maps.Keys(o.setOptions())) }
+func (o RunOptions) Names() []string { return slices.Sorted(maps.Keys(o.values())) }
 
 // Said reports whether any option is set.
-func (o RunOptions) Said() bool { return len(o.setOptions()) > 0 }
+func (o RunOptions) Said() bool { return len(o.values()) > 0 }
+
+func (o RunOptions) values() runoption.Values {
+	values := runoption.Of(&o)
+	if o.NoBackup {
+		values["backup"] = []string{model.BackupNone}
+	}
+	if len(o.Ignore) == 0 {
+		delete(values, "ignore")
+	}
+	return values
+}
 
 // body returns the request body, or nil if no option is set.
 func (o RunOptions) body() any {
 	if !o.Said() {
 		return nil
 	}
-	return o.setOptions()
-}
-
-func (o RunOptions) setOptions() map[string]any {
-	options := map[string]any{}
-	for name, d := range map[string]*time.Duration{"deadline": o.Deadline, "probation": o.Probation, "await": o.Await, "soak": o.Soak,
-		"stall": o.Stall, "healthWait": o.HealthWait, "bake": o.Bake} {
-		if d != nil {
-			options[name] = d.String()
+	body := map[string]any{}
+	for name, value := range o.values() {
+		_, inMore := o.More[name]
+		switch option := runoption.Named(name); {
+		case inMore:
+			body["more"] = o.More
+		case option.Type == runoption.List:
+			body[name] = value
+		case option.Type == runoption.Switch, option.Type == runoption.Number:
+			body[name] = json.RawMessage(value[0])
+		default:
+			body[name] = value[0]
 		}
 	}
-	for name, text := range map[string]string{"on": o.On, "parallel": o.Parallel, "apart": o.Apart, "first": o.First} {
-		if text != "" {
-			options[name] = text
-		}
-	}
-	if o.RequireApproval {
-		options[model.OptionRequireApproval] = true
-	}
-	if o.At != nil {
-		options["at"] = o.At.Format(time.RFC3339)
-	}
-	if o.Window != nil {
-		options["window"] = *o.Window
-	}
-	if o.Exclude != nil {
-		options["exclude"] = o.Exclude
-	}
-	o.addSafetyOptions(options)
-	return options
-}
-
-// addSafetyOptions adds the safety and migration options to the map.
-func (o RunOptions) addSafetyOptions(options map[string]any) {
-	if o.OnFailure != "" {
-		options["onFailure"] = o.OnFailure
-	}
-	if len(o.Ignore) > 0 {
-		options["ignore"] = o.Ignore
-	}
-	if o.NoBackup {
-		options["backup"] = model.BackupNone
-	}
-	if o.MaxUnavailable != "" {
-		options["maxUnavailable"] = o.MaxUnavailable
-	}
-	if o.Mode != "" {
-		options["mode"] = o.Mode
-	}
-	if o.Throttle != 0 {
-		options["throttle"] = o.Throttle
-	}
-	if o.HoldAfter != 0 {
-		options["holdAfter"] = o.HoldAfter
-	}
-	for name, flag := range map[string]bool{"hold": o.Hold, "force": o.Force} {
-		if flag {
-			options[name] = true
-		}
-	}
+	return body
 }
 
 // Start starts or schedules the staged upgrade, and returns without waiting for it; see [Follower].

@@ -358,6 +358,9 @@ type PatchOptions struct {
 	Bake       string   `json:"bake,omitempty"`
 
 	RequireApproval bool `json:"requireApproval,omitempty" level:"11"`
+
+	// More holds the options of protocol level 12 and later by name.
+	More map[string]string `json:"more,omitempty" level:"12"`
 }
 
 // PatchScheduleStatus is the patch schedule with its last result. Times are RFC 3339.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -235,8 +235,10 @@ func anyStartBody(roll generator) []byte {
 
 // optionNames returns the fields of a start request.
 func optionNames() (names []string) {
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[start.Body]()) {
-		names = append(names, f.Tag.Get("json"))
+	for _, o := range runoption.Table {
+		if !o.SentInMore() {
+			names = append(names, o.Name)
+		}
 	}
 	slices.Sort(names)
 	return names

@@ -133,7 +133,7 @@ func (f commandField) fieldsIn(t reflect.Type) (all []commandField) {
 // value returns JSON that sets the field, and that no rule on values refuses at the field's level.
 func (f commandField) value() string {
 	switch f.name {
-	case "model.Options.More":
+	case "model.Options.More", "model.PatchOptions.More":
 		return `{"` + model.OptionHealthWait + `":"1m"}`
 	case "fsm.Convert.Name": // this build knows no conversion
 		return `""`

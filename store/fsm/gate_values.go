@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -12,7 +13,7 @@ import (
 // of a manifest. An older member decodes such a value, and then ignores or misreads it.
 
 func (c UpgradeStart) gate(cluster model.Cluster) error {
-	if err := gateOptions(c.Options, cluster); err != nil {
+	if err := gateOptions(c.Options.More, cluster); err != nil {
 		return err
 	}
 	return gateStages(c.Members, cluster)
@@ -27,11 +28,18 @@ func (c UpgradeSchedule) gate(cluster model.Cluster) error {
 		if s == nil {
 			continue
 		}
-		if err := gateOptions(s.Options, cluster); err != nil {
+		if err := gateOptions(s.Options.More, cluster); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (c PatchSchedule) gate(cluster model.Cluster) error {
+	if c.Schedule == nil || c.Schedule.Options == nil {
+		return nil
+	}
+	return gateOptions(c.Schedule.Options.More, cluster)
 }
 
 func (c StageAnnounce) gate(cluster model.Cluster) error {
@@ -96,26 +104,17 @@ func GateDebVersions(cluster model.Cluster) error {
 	return op{level: 8}.gate("the Debian version of a service", cluster)
 }
 
-// optionLevels holds the protocol level of each option in Options.More.
-func optionLevels() map[string]int {
-	return map[string]int{
-		model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7,
-		model.OptionOn: EstateLevel, model.OptionParallel: EstateLevel, model.OptionApart: EstateLevel,
-		model.OptionFirst: EstateLevel, model.OptionBake: EstateLevel, model.OptionRequireApproval: ServingLevel,
-	}
-}
-
 // GateOption returns an error unless a cluster's protocol level allows an option of Options.More.
 func GateOption(name string, cluster model.Cluster) error {
-	level, known := optionLevels()[name]
-	if !known {
+	o := runoption.Named(name)
+	if !o.RecordedInMore() {
 		return fmt.Errorf("run option %q: not known to this version", name)
 	}
-	return op{level: level}.gate("run option "+name, cluster)
+	return op{level: o.Level}.gate("run option "+name, cluster)
 }
 
-func gateOptions(o model.Options, cluster model.Cluster) error {
-	for name := range o.More {
+func gateOptions(more map[string]string, cluster model.Cluster) error {
+	for name := range more {
 		if err := GateOption(name, cluster); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -55,8 +56,7 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 
 func selectionOf(o model.Options) map[string]string {
 	all := map[string]string{}
-	for _, name := range []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake,
-		model.OptionRequireApproval} {
+	for _, name := range runoption.Selection() {
 		if o.More[name] != "" {
 			all[name] = o.More[name]
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -16,9 +17,9 @@ const (
 	verifyingLimit = 2 * time.Minute
 
 	// DefaultDeadline is the time limit for a member's turn, as in Digital Rebar.
-	DefaultDeadline = time.Hour
+	DefaultDeadline = runoption.DefaultDeadline
 	// DefaultProbation is how long a member must stay healthy before the next one restarts.
-	DefaultProbation = 10 * time.Second
+	DefaultProbation = runoption.DefaultProbation
 )
 
 // Limit returns the time limit of the current wait.

@@ -1,65 +1,20 @@
 package start
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
-	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
-
-// bakeLimit is the longest bake.
-const bakeLimit = 60 * 24 * time.Hour
-
-// hostOptions returns the names of the options that select and order hosts.
-func hostOptions() []string {
-	return []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval}
-}
-
-// parseHostOptions adds those options to more.
-func (r Body) parseHostOptions(more map[string]string) error {
-	malformed := func(name string, err error) error {
-		return model.Problemf(model.Malformed, "run option %s: %v", name, err)
-	}
-	if text := string(r.Parallel); text != "" && text != "null" {
-		more[model.OptionParallel] = strings.Trim(text, `"`)
-		if why := manifest.WrongUnavailable(more[model.OptionParallel]); why != "" {
-			return malformed(model.OptionParallel, errors.New(why))
-		}
-	}
-	if err := label.CheckWord(r.Apart); r.Apart != "" && err != nil {
-		return malformed(model.OptionApart, fmt.Errorf("give the name of one label, such as role: %w", err))
-	}
-	if r.Bake != "" {
-		d, err := timetext.Duration(r.Bake)
-		if err != nil || d < 0 || d > bakeLimit {
-			const days = bakeLimit / (24 * time.Hour)
-			return malformed(model.OptionBake, fmt.Errorf("%.40q is not a time from 0s to %d days: write it as 72h", r.Bake, days))
-		}
-		more[model.OptionBake] = rollout.Span(d)
-	}
-	if r.RequireApproval {
-		more[model.OptionRequireApproval] = "true"
-	}
-	for name, text := range map[string]string{model.OptionOn: r.On, model.OptionApart: r.Apart, model.OptionFirst: r.First} {
-		if text != "" {
-			more[name] = text
-		}
-	}
-	return nil
-}
 
 // selectHosts resolves the selectors in o.
 func selectHosts(p ledger.Picture, o model.Options) (model.Options, []model.Finding) {
@@ -95,7 +50,7 @@ func hasRow(rows []model.Progress, id string) bool {
 // withEarlierHosts adds the host options of a run's earlier start that o lacks. Otherwise a run that has failed on
 // staging would be repeated on every host.
 func withEarlierHosts(o model.Options, up *model.Upgrade) model.Options {
-	for _, name := range hostOptions() {
+	for _, name := range runoption.Selection() {
 		earlier := up.Options.More[name]
 		if up.Runs == 0 || earlier == "" || o.More[name] != "" {
 			continue
@@ -122,7 +77,7 @@ func with(o model.Options, name, value string) model.Options {
 // uselessHostOption returns the first host option that cannot have its effect, with the cause and the remedy.
 func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress) (name, why string) {
 	up, k := p.Upgrade, kind.Of(p.Upgrade)
-	for _, name := range hostOptions() {
+	for _, name := range runoption.Selection() {
 		if why, remedy := refusal(p, o, name); why != "" {
 			return name, why + ": " + remedy
 		}

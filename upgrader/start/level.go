@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -32,15 +33,15 @@ func (o Request) atLevel(c model.Cluster, up *model.Upgrade) (options model.Opti
 		}
 		options.Soak = 0
 	}
-	if options.Stall > 0 && fsm.Gate(fsm.OpRunStart, c) != nil {
-		refuse("stall", "leave it out; it is available once this upgrade is completed")
-	}
 	if window.Monthly(options.Window) && c.Level < fsm.EstateLevel {
 		refuse("window", "name days of the week only, until an upgrade of every member to this release is completed")
 	}
-	for _, name := range slices.Sorted(maps.Keys(options.More)) {
-		ofObservers := name == model.OptionMaxUnavailable && kind.Of(up).RestartsMember
-		if fsm.GateOption(name, c) != nil || ofObservers && c.Level < fsm.ServingLevel {
+	for _, name := range slices.Sorted(maps.Keys(runoption.Of(&options))) {
+		option := runoption.Named(name)
+		if name == model.OptionMaxUnavailable && kind.Of(up).RestartsMember {
+			option.Level = fsm.ServingLevel // observers have had waves since then
+		}
+		if c.Level < option.Level {
 			refuse(name, "leave it out; it is available once this upgrade is completed")
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -26,7 +27,7 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if only := kind.Of(p.Upgrade).Only(p.Upgrade.Archive); len(only) > 0 {
 		note += ", only " + strings.Join(report.Names(p, only), ", ")
 	}
-	for _, name := range hostOptions() {
+	for _, name := range runoption.Selection() {
 		if value := o.More[name]; value != "" {
 			note += fmt.Sprintf(", %s %.200s", name, value)
 		}

@@ -2,10 +2,10 @@ package start
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -15,31 +15,15 @@ import (
 
 // differingOptions returns the names of the options that differ between a and b. The start time is not
 // recorded, so it is not compared.
-func differingOptions(a, b model.Options) []string {
-	same := map[string]bool{
-		"deadline":  a.Deadline == b.Deadline,
-		"probation": a.Probation == b.Probation,
-		"window":    a.Window == b.Window,
-		"exclude":   slices.Equal(slices.Sorted(slices.Values(a.Exclude)), slices.Sorted(slices.Values(b.Exclude))),
-		"hold":      a.Hold == b.Hold,
-		"holdAfter": a.HoldAfter == b.HoldAfter,
-		"onFailure": a.OnFailure == b.OnFailure,
-		"ignore":    slices.Equal(slices.Sorted(slices.Values(a.Ignore)), slices.Sorted(slices.Values(b.Ignore))),
-		"await":     a.Await == b.Await,
-		"force":     a.Force == b.Force,
-		"backup":    a.Backup == b.Backup,
-		"mode":      a.Mode == b.Mode,
-		"throttle":  a.Throttle == b.Throttle,
-		"soak":      a.Soak == b.Soak,
-		"stall":     a.Stall == b.Stall,
-	}
-	for _, more := range []map[string]string{a.More, b.More} {
-		for name := range more {
-			same[name] = a.More[name] == b.More[name]
+func differingOptions(a, b model.Options) (names []string) {
+	ofA, ofB := runoption.Of(&a), runoption.Of(&b)
+	for _, o := range runoption.Table {
+		if !slices.Equal(slices.Sorted(slices.Values(ofA[o.Name])), slices.Sorted(slices.Values(ofB[o.Name]))) {
+			names = append(names, o.Name)
 		}
 	}
-	maps.DeleteFunc(same, func(_ string, same bool) bool { return same })
-	return slices.Sorted(maps.Keys(same))
+	slices.Sort(names)
+	return names
 }
 
 // Ineffective returns findings for options that can have no effect on this upgrade, so that they are not
@@ -49,9 +33,9 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
 	up, k := pass.Shown(p.Upgrade), kind.Of(p.Upgrade)
-	for _, name := range []string{model.OptionHealthWait, model.OptionMaxUnavailable} {
-		if why, remedy := refusal(p, o, name); why != "" {
-			add(name, why, remedy)
+	for _, option := range runoption.Table {
+		if why, remedy := refusal(p, o, option.Name); why != "" && option.Group != runoption.Selecting { // see selectHosts
+			add(option.Name, why, remedy)
 		}
 	}
 	if !k.CanRevert && o.OnFailure == model.OnFailureRollback {
@@ -98,10 +82,13 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	return found
 }
 
-// refusal asks the kind of p's run why an option in o.More has no effect. why is "" if the option is absent or effective.
+// refusal explains why an option in o.More has no effect on p's run. why is "" if the option is absent or effective.
 func refusal(p ledger.Picture, o model.Options, name string) (why, remedy string) {
 	if o.More[name] == "" {
 		return "", ""
+	}
+	if why, remedy := runoption.Named(name).Refusal(kind.Noun(p.Upgrade)); why != "" {
+		return why, remedy
 	}
 	return kind.Of(p.Upgrade).Refuses(p.Upgrade.Archive, p.Members, name, o.More[name])
 }

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/internal/runoption/optiontext"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -49,6 +50,9 @@ type Body struct {
 	Bake     string          `json:"bake"`
 
 	RequireApproval bool `json:"requireApproval"`
+
+	// More holds the options of protocol level 12 and later by name.
+	More map[string]string `json:"more,omitempty"`
 }
 
 // Request is a parsed start request, not yet checked against the cluster.
@@ -82,11 +86,19 @@ func Parse(body []byte, now time.Time) (Request, error) {
 	if o.givenNames, err = givenOptions(body); err != nil {
 		return o, err
 	}
-	for _, read := range []func(*model.Options) error{r.parseLimits, r.parseSafety, r.parseMigration, r.parseSoak, r.parseMore} {
-		if err := read(&o.Options); err != nil {
-			return o, err
-		}
+	o.givenNames = slices.AppendSeq(o.givenNames, maps.Keys(r.More))
+	values, err := r.checkedValues()
+	if err != nil {
+		return o, err
 	}
+	values.Fill(&o.Options)
+	if err := r.parseIgnore(&o.Options); err != nil {
+		return o, err
+	}
+	if err := r.dropSoak(&o.Options); err != nil {
+		return o, err
+	}
+	o.Options.Exclude = nil
 	o.Exclude = r.Exclude
 	return o, o.parseSchedule(r, now)
 }
@@ -113,85 +125,59 @@ func givenOptions(body []byte) (names []string, err error) {
 		case "null":
 			continue
 		case `""`:
-			return nil, model.Problemf(model.Malformed, "run option %s: it is empty: give it a value or leave it out", name)
+			return nil, refuseEmpty(name)
 		}
 		names = append(names, name)
 	}
 	return names, nil
 }
 
-// parseLimits parses the time limits.
-func (r Body) parseLimits(o *model.Options) error {
-	for _, one := range []struct {
-		name  string
-		text  *string
-		least time.Duration
-		into  *time.Duration
-	}{
-		{"deadline", r.Deadline, time.Second, &o.Deadline},
-		{"probation", r.Probation, 0, &o.Probation},
-		{"await", r.Await, 0, &o.Await},
-		{"stall", r.Stall, time.Second, &o.Stall},
-	} {
-		if err := duration(one.name, one.text, one.least, one.into); err != nil {
-			return err
+// checkedValues returns the options of a request, in the form in which a run records them.
+func (r Body) checkedValues() (runoption.Values, error) {
+	for name, text := range r.More {
+		if !runoption.Named(name).SentInMore() {
+			return nil, model.Problemf(model.Malformed, "read the run options as JSON: unknown field %.64q in more", name)
+		}
+		if text == "" {
+			return nil, refuseEmpty(name)
 		}
 	}
-	return nil
+	values := runoption.Of(&r)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		o := runoption.Named(name)
+		if err := optiontext.Check(o, values.Text(name)); err != nil {
+			return nil, model.Problemf(model.Malformed, "run option %s: %v", name, err)
+		}
+		if o.Type == runoption.Choice && values.Text(name) == o.Choices[0] {
+			delete(values, name)
+		}
+	}
+	return optiontext.Respell(values, timetext.InHours), nil
 }
 
-// parseSoak parses the soak time. An upgrade that an operator completes has no soak.
-func (r Body) parseSoak(o *model.Options) error {
-	waits := ""
-	switch {
-	case o.Hold:
-		waits = "hold"
-	case o.Mode == model.ModeBackground:
+func refuseEmpty(name string) error {
+	return model.Problemf(model.Malformed, "run option %s: it is empty: give it a value or leave it out", name)
+}
+
+// dropSoak removes the default soak from an upgrade that an operator completes, and refuses a given one.
+func (r Body) dropSoak(o *model.Options) error {
+	waits := "hold"
+	if o.Mode == model.ModeBackground {
 		waits = "mode background"
-	default:
-		return duration("soak", r.Soak, 0, &o.Soak)
+	} else if !o.Hold {
+		return nil
 	}
-	if o.Soak = 0; r.Soak != nil {
-		return model.Problemf(model.Malformed, "run option soak: with %s the upgrade waits for `theseus system upgrade complete`, however long that takes: leave out one of the two", waits)
-	}
-	return nil
-}
-
-// parseMore parses the options that are stored in Options.More.
-func (r Body) parseMore(o *model.Options) error {
-	more := map[string]string{}
-	var wait time.Duration
-	if err := duration(model.OptionHealthWait, r.HealthWait, time.Second, &wait); err != nil {
-		return err
-	}
-	if wait != 0 {
-		more[model.OptionHealthWait] = rollout.Span(wait)
-	}
-	if text := string(r.MaxUnavailable); text != "" && text != "null" {
-		text = strings.Trim(text, `"`)
-		if why := manifest.WrongUnavailable(text); why != "" {
-			return model.Problemf(model.Malformed, "run option %s: %s", model.OptionMaxUnavailable, why)
-		}
-		more[model.OptionMaxUnavailable] = text
-	}
-	if err := r.parseHostOptions(more); err != nil {
-		return err
-	}
-	if len(more) > 0 {
-		o.More = more
+	o.Soak = 0
+	if r.Soak != nil {
+		return model.Problemf(model.Malformed, "run option soak: with %s the upgrade waits for "+
+			"`theseus system upgrade complete`, however long that takes: leave out one of the two", waits)
 	}
 	return nil
 }
 
-// parseSafety parses the options for failures, findings, holds and the backup.
-func (r Body) parseSafety(o *model.Options) error {
-	switch r.OnFailure {
-	case "", "halt":
-	case model.OnFailureRollback:
-		o.OnFailure = r.OnFailure
-	default:
-		return model.Problemf(model.Malformed, "run option onFailure: %q is neither \"halt\" nor \"rollback\"", r.OnFailure)
-	}
+// parseIgnore sets the accepted findings, each once.
+func (r Body) parseIgnore(o *model.Options) error {
+	o.Ignore = nil
 	for _, name := range r.Ignore {
 		if !slices.Contains(preflight.Ignorable(), name) {
 			return refuseIgnore(name)
@@ -200,29 +186,6 @@ func (r Body) parseSafety(o *model.Options) error {
 			o.Ignore = append(o.Ignore, name)
 		}
 	}
-	if r.HoldAfter < 0 {
-		return model.Problemf(model.Malformed, "run option holdAfter: %d is below 0", r.HoldAfter)
-	}
-	if r.Backup != "" && r.Backup != model.BackupNone {
-		return model.Problemf(model.Malformed, "run option backup: %q is invalid: the only valid value is \"none\"; by default a backup is made before a minor or major upgrade", r.Backup)
-	}
-	o.Hold, o.HoldAfter, o.Force, o.Backup = r.Hold, r.HoldAfter, r.Force, r.Backup
-	return nil
-}
-
-// parseMigration parses the migration options.
-func (r Body) parseMigration(o *model.Options) error {
-	switch r.Mode {
-	case "", model.ModeComplete:
-	case model.ModeBackground:
-		o.Mode = r.Mode
-	default:
-		return model.Problemf(model.Malformed, "run option mode: %q is neither \"complete\" nor \"background\"", r.Mode)
-	}
-	if r.Throttle < 0 {
-		return model.Problemf(model.Malformed, "run option throttle: %d is below 0; it is in items per second, and 0 is no limit", r.Throttle)
-	}
-	o.Throttle = r.Throttle
 	return nil
 }
 
@@ -263,23 +226,8 @@ func ago(d time.Duration) string {
 	return fmt.Sprintf("%d days", d/(24*time.Hour))
 }
 
-func duration(field string, text *string, minimum time.Duration, into *time.Duration) error {
-	if text == nil {
-		return nil
-	}
-	d, err := timetext.Duration(*text)
-	if err != nil {
-		return model.Problemf(model.Malformed, "run option %s: %v; write it as 1h, 90s or 500ms", field, err)
-	}
-	if d < minimum || d > 7*24*time.Hour {
-		return model.Problemf(model.Malformed, "run option %s: %s is not between %s and 168h", field, d, minimum)
-	}
-	*into = d
-	return nil
-}
-
 // DefaultSoak is the default time from finished to completed.
-const DefaultSoak = 30 * time.Minute
+const DefaultSoak = runoption.DefaultSoak
 
 // refuseIgnore returns the error for a name that is not that of a soft finding.
 func refuseIgnore(name string) error {

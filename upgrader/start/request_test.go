@@ -142,11 +142,11 @@ func TestParse_StartTimeInPast(t *testing.T) {
 
 func TestParse_IgnoreAcceptsOnlyKnownFindings(t *testing.T) {
 	var o model.Options
-	if err := (Body{Ignore: []string{"clock-offset", "quorum", "clock-offset"}}).parseSafety(&o); err != nil || len(o.Ignore) != 2 {
+	if err := (Body{Ignore: []string{"clock-offset", "quorum", "clock-offset"}}).parseIgnore(&o); err != nil || len(o.Ignore) != 2 {
 		t.Errorf("%v, %v", o.Ignore, err)
 	}
 	for _, name := range []string{"disk", "trial", "all", ""} {
-		err := Body{Ignore: []string{name}}.parseSafety(&o)
+		err := Body{Ignore: []string{name}}.parseIgnore(&o)
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "valid names are alerts, backup, blackout, boot, check") {
 			t.Errorf("%q: %v", name, err)
 		}

@@ -31,7 +31,8 @@ export const wordsOf = (text) => text.split(/[\s,]+/).filter(Boolean);
 export const textOf = (value) => (Array.isArray(value) ? value.join(", ") : (value ?? ""));
 
 // describeOptions returns a title and a text for each option that is set. An option of a later release keeps its name.
-export function describeOptions(set = {}) {
+export function describeOptions({ more, ...named } = {}) {
+  const set = { ...named, ...more };
   const names = [...new Set([...Object.keys(options), ...Object.keys(set)])].filter((name) => set[name]);
   return names.map((name) => [options[name]?.title ?? name, options[name]?.type === "switch" ? "required" : textOf(set[name])]);
 }

@@ -12,19 +12,24 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// checkKind refuses the options of services for a package of Theseus.
+// checkKind refuses the options that are not for the kind of a package.
 func checkKind(o client.RunOptions, it catalog.Item) error {
-	switch services := it.OfServices(); {
-	case !services && o.On != "":
-		return errors.New("--on is for services, and theseusd is upgraded on every member: leave it out")
-	case !services && o.HealthWait != nil:
-		return errors.New("--health-wait is for services: use --deadline for theseusd")
+	noun := runoption.SelfUpgrade
+	if it.OfServices() {
+		noun = runoption.ServiceUpgrade
+	}
+	for _, name := range o.Names() {
+		option := runoption.Named(name)
+		if why, remedy := option.Refusal(noun); why != "" {
+			return fmt.Errorf("--%s has no effect: %s: %s", option.Flag, why, remedy)
+		}
 	}
 	return nil
 }
@@ -65,7 +70,9 @@ func checkObserverWaves(c *cobra.Command, api *client.Client) error {
 // checkBeforeUpload refuses options that a member would refuse only after it has staged the
 // package. A stream can be read only once, so its options are left to the member.
 func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
-	if in.File == nil || o.On == "" && o.MaxUnavailable == "" && o.HealthWait == nil && o.Mode != model.ModeBackground {
+	byKind := func(name string) bool { return runoption.Named(name).RecordedInMore() }
+	dependsOnPackage := o.Mode == model.ModeBackground || slices.ContainsFunc(o.Names(), byKind)
+	if in.File == nil || !dependsOnPackage {
 		return nil
 	}
 	it, migrates, err := servicesIn(c.Context(), in)

@@ -225,6 +225,9 @@ func (k key) store(text string) error {
 		}
 		*k.number = n
 	}
+	if k.save != nil {
+		k.save()
+	}
 	if k.check == nil {
 		return nil
 	}

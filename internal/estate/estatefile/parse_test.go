@@ -4,9 +4,11 @@ import (
 	"io/fs"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -109,15 +111,42 @@ func TestFormat_RoundTrip(t *testing.T) {
 
 // An option without a key would be lost by an export and an apply.
 func TestScheduleKeys_CoverEveryField(t *testing.T) {
-	keys := scheduleKeys(&model.PatchSchedule{})
-	fields := reflect.TypeFor[model.PatchSchedule]().NumField() - 1 + reflect.TypeFor[model.PatchOptions]().NumField()
-	if fields != len(keys) {
-		t.Errorf("a schedule has %d fields, and %d keys", fields, len(keys))
-	}
 	page, _ := manual(t)
-	for _, k := range keys {
-		if !strings.Contains(page, "`"+k.name+"`") {
+	fields := reflect.TypeFor[model.PatchSchedule]().NumField() - 1 // Options
+	fields += reflect.TypeFor[model.PatchOptions]().NumField() - 1  // More
+	for _, k := range scheduleKeys(&model.PatchSchedule{}) {
+		i := slices.IndexFunc(runoption.Table, func(o runoption.Option) bool { return o.Flag == k.name })
+		if i < 0 && !strings.Contains(page, "`"+k.name+"`") { // the table of run options is generated
 			t.Errorf("the manual lacks the key %s", k.name)
+		}
+		if i < 0 || !runoption.Table[i].SentInMore() {
+			fields--
+		}
+	}
+	if fields != 0 {
+		t.Errorf("a schedule has %d more fields than keys", fields)
+	}
+}
+
+func TestScheduleKeys_EveryOptionSurvivesExport(t *testing.T) {
+	samples := map[runoption.Type][]string{runoption.Switch: {"true"}, runoption.Number: {"2"}, runoption.Count: {"25%"},
+		runoption.Duration: {"90s"}, runoption.List: {"a", "b"}}
+	for _, o := range runoption.Table {
+		if !o.Scheduled() {
+			continue
+		}
+		want := runoption.Values{o.Name: samples[o.Type]}
+		if samples[o.Type] == nil {
+			want[o.Name] = []string{"word"}
+		}
+		schedule := model.PatchSchedule{Window: "Sun 02:00-05:00 UTC", Options: &model.PatchOptions{}}
+		want.Fill(schedule.Options)
+		text, err := Format(model.Setup{Schedules: []model.PatchSchedule{schedule}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := runoption.Of(mustParse(t, string(text)).Setup.Schedules[0].Options); !reflect.DeepEqual(got, want) {
+			t.Errorf("got %v, want %v, from\n%s", got, want, text)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
@@ -27,6 +28,7 @@ type key struct {
 	required bool
 	check    func(string) error // optional; finds a mistake while its line is known
 	secret   *secret            // set if the value names the file that holds text
+	save     func()             // optional; copies a changed field into the entry
 }
 
 type secret struct {
@@ -86,27 +88,48 @@ func Title(section, name string) string {
 
 func scheduleKeys(s *model.PatchSchedule) []key {
 	s.Options = cmp.Or(s.Options, &model.PatchOptions{})
-	o := s.Options
-	return []key{
+	keys := []key{
 		{name: "name", text: &s.Name},
 		{name: "window", text: &s.Window, required: true, check: checkWindow},
-		{name: "on", text: &o.On, check: label.CheckSelector},
-		{name: "exclude", list: &o.Exclude},
-		{name: "first", text: &o.First, check: label.CheckSelector},
-		{name: "bake", text: &o.Bake, check: checkDuration},
-		{name: "require-approval", flag: &o.RequireApproval},
 		{name: "security", flag: &s.Security},
 		{name: "no-reboot", flag: &s.NoReboot},
 		{name: "restart-others", flag: &s.RestartOthers},
-		{name: "parallel", text: &o.Parallel},
-		{name: "apart", text: &o.Apart, check: label.CheckWord},
-		{name: "hold-after", number: &o.HoldAfter},
-		{name: "deadline", text: &o.Deadline, check: checkDuration},
-		{name: "probation", text: &o.Probation, check: checkDuration},
-		{name: "health-wait", text: &o.HealthWait, check: checkDuration},
-		{name: "await", text: &o.Await, check: checkDuration},
-		{name: "ignore", list: &o.Ignore},
 	}
+	values := runoption.Of(s.Options)
+	for _, o := range runoption.Table {
+		if o.Scheduled() {
+			keys = append(keys, optionKey(o, values, s.Options))
+		}
+	}
+	return keys
+}
+
+var optionChecks = map[runoption.Type]func(string) error{
+	runoption.Duration: checkDuration, runoption.Selector: label.CheckSelector, runoption.Label: label.CheckWord,
+}
+
+// optionKey binds a key to a copy of a run option's value, because the option may have no field.
+func optionKey(o runoption.Option, values runoption.Values, into *model.PatchOptions) key {
+	k := key{name: o.Flag, check: optionChecks[o.Type]}
+	list, text := values[o.Name], values.Text(o.Name)
+	switch o.Type {
+	case runoption.List:
+		k.list = &list
+	case runoption.Switch:
+		k.flag = new(text != "")
+	case runoption.Number:
+		number, _ := strconv.Atoi(text) // 0 if it is not set
+		k.number = &number
+	default:
+		k.text = &text
+	}
+	k.save = func() {
+		if k.list == nil {
+			list = []string{k.value()}
+		}
+		runoption.Values{o.Name: list}.Fill(into)
+	}
+	return k
 }
 
 func blackoutKeys(b *model.Blackout) []key {

@@ -41,15 +41,8 @@ func (answers) Unit(up *model.Upgrade, _ model.Progress, m model.Member) spec.Un
 }
 
 func (answers) Refuses(_ model.Archive, members map[string]model.Member, option, _ string) (why, remedy string) {
-	switch option {
-	case model.OptionHealthWait:
-		return "it is for services, and this is an upgrade of theseusd", "use --deadline"
-	case model.OptionMaxUnavailable:
-		if countObservers(members) < 2 {
-			return "only observers restart together, and the cluster has fewer than two", "leave it out"
-		}
-	case model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval:
-		return "theseusd is upgraded on every member", "leave it out"
+	if option == model.OptionMaxUnavailable && countObservers(members) < 2 {
+		return "only observers restart together, and the cluster has fewer than two", "leave it out"
 	}
 	return "", ""
 }

@@ -32,13 +32,6 @@ func (answers) Unit(up *model.Upgrade, row model.Progress, m model.Member) spec.
 	return serviceupgrade.Instance(up, m.Instance(row.Service), row.Image)
 }
 
-func (k answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
-	if option == spec.OptionAt {
-		return "a restart cannot be scheduled", "use --window, or start it at that time"
-	}
-	return k.Answers.Refuses(a, members, option, value)
-}
-
 // Reserves holds only in the soak, because the hosts never run two versions.
 func (k answers) Reserves(up *model.Upgrade, host string) bool {
 	return up.Phase == model.PhaseFinished && k.Answers.Reserves(up, host)

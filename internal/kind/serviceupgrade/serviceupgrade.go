@@ -57,11 +57,8 @@ func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 }
 
 func (Answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
-	switch option {
-	case model.OptionMaxUnavailable:
+	if option == model.OptionMaxUnavailable {
 		why = aboveManifests(a, members, value)
-	case model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval:
-		why = "it is for patches and reboots"
 	}
 	return why, "leave it out"
 }

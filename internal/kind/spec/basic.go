@@ -18,15 +18,7 @@ func (Basic) Unit(_ *model.Upgrade, row model.Progress, _ model.Member) Unit {
 	return Unit{Arrived: row.Step == model.StepDone || row.Step == model.StepSkipped}
 }
 
-func (Basic) Refuses(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
-	switch option {
-	case OptionAt:
-		return "this run cannot be scheduled", "use --window, or start it at that time"
-	case model.OptionMaxUnavailable:
-		return "it is for upgrades of services, and a patch or a reboot has --parallel", "leave it out"
-	case model.OptionFirst, model.OptionBake, model.OptionRequireApproval: // they need work for the effect rollout.WatchFirst
-		return "it is for patches and reboots", "leave it out"
-	}
+func (Basic) Refuses(model.Archive, map[string]model.Member, string, string) (why, remedy string) {
 	return "", ""
 }
 

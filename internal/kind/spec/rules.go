@@ -17,7 +17,8 @@ type Rules interface {
 	StoresFile(a model.Archive) bool
 	// Ignorable returns the names of the kind's own findings that --ignore accepts.
 	Ignorable() []string
-	// Refuses explains why a given run option has no effect, or returns "". members is keyed by ID, here and below.
+	// Refuses explains why an option that runoption.Table allows for this kind has no effect, or returns "".
+	// members is keyed by ID, here and below.
 	Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string)
 
 	// Only returns the IDs of the hosts that a run with the trait TakesHost is limited to, or nil for all.
@@ -43,9 +44,6 @@ type Rules interface {
 	MayReboot(a model.Archive) bool
 	Reboots(a model.Archive, row model.Progress) bool
 }
-
-// OptionAt names the start time for Rules.Refuses. The other options are those of model.Options.More.
-const OptionAt = "at"
 
 // Unit is one thing on one host that a run acts on: theseusd, or an instance of a service.
 type Unit struct {

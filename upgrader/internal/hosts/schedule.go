@@ -5,9 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/internal/runoption/optiontext"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
@@ -111,9 +114,9 @@ func storedSchedule(schedule model.PatchSchedule) (model.PatchSchedule, error) {
 
 // respelled returns the options with each duration rewritten.
 func respelled(o model.PatchOptions, spell func(string) string) *model.PatchOptions {
-	for _, text := range []*string{&o.Deadline, &o.Probation, &o.HealthWait, &o.Await, &o.Bake} {
-		*text = spell(*text)
-	}
+	values := optiontext.Respell(runoption.Of(&o), spell)
+	o.More = maps.Clone(o.More)
+	values.Fill(&o)
 	return &o
 }
 

@@ -136,6 +136,9 @@ func TestSchedule_Options(t *testing.T) {
 	inCluster(t, 8, func(c *cluster) { c.refused(set(c, model.PatchOptions{}), model.Refused, "needs protocol level 9") })
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.refused(set(c, model.PatchOptions{Probation: "soon"}), model.Malformed, "probation")
+		for _, name := range []string{"speed", "bake", ""} {
+			c.refused(set(c, model.PatchOptions{More: map[string]string{name: "1h"}}), model.Malformed, "unknown field")
+		}
 		for want, o := range map[string]model.PatchOptions{
 			"no finding": {Ignore: []string{"weather"}}, "n9": {Exclude: []string{"n9"}},
 			"no host is left": {Exclude: []string{"n1", "n2", "3"}}, "holdAfter": {HoldAfter: 3},

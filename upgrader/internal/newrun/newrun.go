@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -31,9 +30,9 @@ type Draft struct {
 
 // Check builds the record of the run that archive a describes, admits it beside the others in p, and collects its findings.
 func Check(ctx context.Context, checker Checker, p ledger.Picture, a model.Archive, o start.Request, by string) (d Draft, err error) {
-	if !o.At.IsZero() { // only a staged package can wait for its start
-		why, remedy := kind.OfArchive(a).Refuses(a, p.Members, spec.OptionAt, model.Stamp(o.At))
-		return d, model.Problemf(model.Refused, "run option at: %s: %s", why, remedy)
+	if !o.At.IsZero() {
+		return d, model.Problemf(model.Refused, "run option at: only the start of a staged package can be scheduled: "+
+			"use --window, or for regular patches `theseus host schedule`")
 	}
 	id, now := fsm.New(fsm.OpHostsStart, nil).ID, ledger.Stamp()
 	up := &model.Upgrade{ID: id, Phase: model.PhaseStaged, By: by, Since: now, Staged: now, Archive: a}

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/internal/helptext"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
@@ -114,49 +113,10 @@ func rebootCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-// hostRunFlags defines the run options, and hides those that have no effect on hosts.
-func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
-	options := runs.StartFlags(f)
-	for _, unused := range []string{"at", "force", "hold", "max-unavailable", "mode", "no-backup", "on-failure", "soak", "stall", "throttle"} {
-		f.Lookup(unused).Hidden = true
-	}
-	f.Lookup("deadline").Usage = "time limit for the downloads, and for each time that a host has to wait"
-	f.Lookup("probation").Usage = "how long each host must stay healthy before the next one starts"
-	f.Lookup("health-wait").Usage = "how long a host's services may take to become healthy (default: the longest timeout of their manifests)"
-	f.Lookup("exclude").Usage = "leave this host out, by name or id (repeatable; empty: none)"
-	f.Lookup("hold-after").Usage = "pause after this number of hosts"
-	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
-	f.Lookup("window").Usage = strings.Replace(f.Lookup("window").Usage, "members may be upgraded", "turns may begin", 1)
-	f.Lookup("on").Usage = "only the `HOSTS` with these labels or names, such as env=staging or n1,n2"
-	parallel := f.String("parallel", "", "how many hosts may be out at once, as a `NUMBER` or a percentage (default 1)")
-	var apart, first string
-	cli.LabelNameVar(f, &apart, "apart", "never take out two hosts that have the same value of this `LABEL`")
-	cli.SelectorVar(f, &first, "first", "begin with these `HOSTS`, given as for --on")
-	bake := cli.Duration(f, "bake", 0, "how long the hosts of --first must stay healthy before the others follow")
-	approval := f.Bool("require-approval", false, "give the other hosts only the updates that theseus run approve has approved")
-	helptext.FlagGroup(f, "to select and order hosts", "on", "parallel", "apart", "first", "bake", "require-approval")
-	return func(c *cobra.Command) (client.RunOptions, error) {
-		o, err := options(c)
-		o.Parallel, o.Apart, o.First = *parallel, apart, first
-		if c.Flags().Changed("bake") {
-			o.Bake = bake
-		}
-		o.RequireApproval = *approval
-		if o.RequireApproval && o.First == "" {
-			return o, cli.Usage(c, errors.New("--require-approval needs --first, which names the hosts that need no approval"))
-		}
-		if o.Bake != nil && o.First == "" {
-			return o, cli.Usage(c, errors.New("--bake needs --first, which names the hosts that bake"))
-		}
-		return o, err
-	}
-}
-
 // withHostRun gives a command the flags and the action of a patch or a reboot.
 func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model.HostRun) *cobra.Command {
 	f := c.Flags()
-	options, wait := hostRunFlags(f), cli.MaxWait(f)
-	f.Lookup("require-approval").Hidden = c.Name() != "patch"
+	options, wait := runs.HostFlags(f, c.Name()), cli.MaxWait(f)
 	dryRun := f.Bool("dry-run", false, "show the plan, and change nothing")
 	yes := f.Bool("yes", false, "start without showing the plan or asking for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {

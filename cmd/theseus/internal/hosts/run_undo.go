@@ -28,8 +28,7 @@ updates of the patch are withheld. The hosts must have been enabled with --undo 
 If a host is installing or rebooting, the command first pauses the patch, and waits for that turn.
 On a terminal the command shows the plan, and asks for confirmation.`
 	f := c.Flags()
-	installs, options, wait := installFlags(f), hostRunFlags(f), cli.MaxWait(f)
-	f.Lookup("require-approval").Hidden = true
+	installs, options, wait := installFlags(f), runs.HostFlags(f, "undo"), cli.MaxWait(f)
 	dryRun := f.Bool("dry-run", false, "show the plan, and change nothing")
 	yes := f.Bool("yes", false, "start without showing the plan or asking for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -22,6 +22,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/internal/runoption/optiontext"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
@@ -42,7 +44,7 @@ before any host's turn, it is tried again while the window is open.
 A window may also be "daily 02:00-05:00", "2nd Tue 02:00-05:00" or "last Sat 22:00-04:00". Further
 schedules need a --name each. Without arguments, the command shows all.`
 	all := pflag.NewFlagSet("", pflag.ContinueOnError)
-	orderOf, options := patchFlags(all), hostRunFlags(all)
+	orderOf, options := patchFlags(all), runs.HostFlags(all, runoption.Patch)
 	var names []string
 	all.VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden && f.Name != "window" {
@@ -201,16 +203,9 @@ func removeSchedule(ctx context.Context, a *cli.App, api *client.Client, name st
 func patchSchedule(window string, order model.HostRun, o client.RunOptions) model.PatchSchedule {
 	s := model.PatchSchedule{Window: window, Security: order.Security,
 		NoReboot: order.Reboot == model.RebootNever, RestartOthers: order.RestartOthers}
-	text := func(d *time.Duration) string {
-		if d == nil {
-			return ""
-		}
-		return timetext.Span(*d)
-	}
 	if o.Said() {
-		s.Options = &model.PatchOptions{Deadline: text(o.Deadline), Probation: text(o.Probation), HealthWait: text(o.HealthWait),
-			Await: text(o.Await), HoldAfter: o.HoldAfter, Exclude: o.Exclude, Ignore: o.Ignore,
-			On: o.On, Parallel: o.Parallel, Apart: o.Apart, First: o.First, Bake: text(o.Bake), RequireApproval: o.RequireApproval}
+		s.Options = &model.PatchOptions{}
+		optiontext.Respell(runoption.Of(&o), timetext.InHours).Fill(s.Options)
 	}
 	return s
 }

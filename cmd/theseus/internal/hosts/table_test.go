@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,7 +9,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -27,7 +30,7 @@ func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
 		"--health-wait 1.5s --hold-after 1 --ignore quorum " +
 		"--no-reboot --on env=a --parallel 25% --probation 0s --require-approval --restart-others --security"
 	c := &cobra.Command{}
-	orderOf, options := patchFlags(c.Flags()), hostRunFlags(c.Flags())
+	orderOf, options := patchFlags(c.Flags()), runs.HostFlags(c.Flags(), "patch")
 	if err := c.ParseFlags(strings.Fields(flags)); err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +39,8 @@ func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 	scheduleCommand(&cli.App{}).Flags().VisitAll(func(f *pflag.Flag) {
-		if !c.Flags().Changed(f.Name) && f.Name != "name" {
+		inMore := func(o runoption.Option) bool { return o.Flag == f.Name && o.SentInMore() } // these need no field
+		if !c.Flags().Changed(f.Name) && f.Name != "name" && !slices.ContainsFunc(runoption.Table, inMore) {
 			t.Errorf("--%s is not tested", f.Name)
 		}
 	})

@@ -3,7 +3,6 @@ package runs
 import (
 	"encoding/json"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/internal/runoption/optiontext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -158,13 +159,7 @@ func ShownID(w io.Writer, id string) string {
 const NotesShown = 4
 
 // OptionFlags returns the flags that give the options of a run, beginning with its selection.
-func OptionFlags(u client.Upgrade) (flags []string) {
-	for _, name := range slices.Sorted(maps.Keys(u.Selection)) {
-		if name == model.OptionRequireApproval {
-			flags = append(flags, "--require-approval")
-		} else if u.Selection[name] != "" {
-			flags = append(flags, "--"+name+" "+u.Selection[name])
-		}
-	}
+func OptionFlags(u client.Upgrade) []string {
+	flags := optiontext.Flags(runoption.Of(&model.Options{More: u.Selection}))
 	return append(flags, u.Flags...)
 }

@@ -1,0 +1,163 @@
+package runoption_test
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// released has the levels of the options of all releases. They never change.
+var released = map[int]string{
+	0:  "at await backup deadline exclude force hold holdAfter ignore mode onFailure probation throttle window",
+	4:  "soak",
+	5:  "stall",
+	7:  "healthWait maxUnavailable",
+	9:  "apart bake first on parallel",
+	11: "requireApproval",
+}
+
+func TestTable_Levels(t *testing.T) {
+	names := map[int][]string{}
+	for _, o := range runoption.Table {
+		if o.Level > fsm.Level {
+			t.Errorf("%s: this build has only level %d", o.Name, fsm.Level)
+		}
+		if !o.SentInMore() {
+			names[o.Level] = append(names[o.Level], o.Name)
+		}
+	}
+	for level := range 12 {
+		slices.Sort(names[level])
+		if got := strings.Join(names[level], " "); got != released[level] {
+			t.Errorf("level %d has %q, and was released with %q: give a new option Level: %d",
+				level, got, released[level], fsm.Level)
+		}
+	}
+}
+
+func TestGate_ReleasedLevels(t *testing.T) {
+	for needs, names := range released {
+		for name := range strings.FieldsSeq(names) {
+			for level := fsm.FirstLevel; level <= fsm.Level; level++ {
+				err := fsm.GateOption(name, model.Cluster{Level: level})
+				if allowed := needs >= 7 && level >= needs; allowed != (err == nil) {
+					t.Errorf("%s in More at level %d: %v", name, level, err)
+				}
+			}
+		}
+	}
+}
+
+func TestTable_RowsAreComplete(t *testing.T) {
+	for _, o := range runoption.Table {
+		if o.Flag == "" || o.Type == "" || o.Group == "" || o.Help == "" {
+			t.Errorf("%s needs a Flag, a Type, a Group and a Help", o.Name)
+		}
+		if o.Type == runoption.Duration && o.Most == 0 {
+			t.Errorf("%s needs a Most", o.Name)
+		}
+		if o.Type == runoption.Choice && len(o.Choices) < 2 {
+			t.Errorf("%s needs Choices", o.Name)
+		}
+	}
+}
+
+func TestRefusal_ByKind(t *testing.T) {
+	service := []model.ServiceBuild{{Name: "web"}}
+	const ofHosts = "parallel apart first bake requireApproval"
+	for _, c := range []struct {
+		archive model.Archive
+		refused string
+	}{
+		{model.Archive{}, "on " + ofHosts + " healthWait"},
+		{model.Archive{Service: "web", Services: service}, ofHosts},
+		{model.Archive{Service: "web", Services: service, Restart: true}, ofHosts},
+		{model.Archive{Hosts: &model.HostRun{Patch: true}}, "maxUnavailable"},
+		{model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}, "requireApproval maxUnavailable"},
+		{model.Archive{Hosts: &model.HostRun{}}, "requireApproval maxUnavailable"},
+	} {
+		noun := kind.Noun(&model.Upgrade{Archive: c.archive})
+		var refused []string
+		for _, o := range runoption.Table {
+			if why, _ := o.Refusal(noun); why != "" && !o.SentInMore() {
+				refused = append(refused, o.Name)
+			}
+		}
+		if got := strings.Join(refused, " "); got != c.refused {
+			t.Errorf("%s refuses %q, want %q", noun, got, c.refused)
+		}
+	}
+}
+
+// A field without a row would be dropped in silence.
+func TestTable_CoversEveryField(t *testing.T) {
+	for _, holder := range []reflect.Type{
+		reflect.TypeFor[client.RunOptions](), reflect.TypeFor[start.Body](), reflect.TypeFor[model.PatchOptions](),
+	} {
+		for field := range holder.Fields() {
+			o := runoption.Named(strings.ToLower(field.Name[:1]) + field.Name[1:])
+			if field.Name == "More" || field.Name == "NoBackup" {
+				continue
+			}
+			if o.Name == "" || o.SentInMore() {
+				t.Errorf("%s has the field %s: remove it, and add a row to runoption.Table", holder, field.Name)
+			}
+		}
+	}
+}
+
+// addLaterOptions adds rows as a later release would, and returns values for them.
+func addLaterOptions(t *testing.T) map[string]string {
+	table := runoption.Table
+	t.Cleanup(func() { runoption.Table = table })
+	runoption.Table = slices.Concat(table, []runoption.Option{
+		{Name: "coolDown", Flag: "cool-down", Type: runoption.Duration, Most: 24 * time.Hour, Level: 12},
+		{Name: "quiet", Flag: "quiet", Type: runoption.Switch, Level: 12},
+		{Name: "tags", Flag: "tags", Type: runoption.List, Level: 12},
+	})
+	return map[string]string{"coolDown": "1h", "quiet": "true", "tags": "a,b"}
+}
+
+func TestLaterOption_NeedsNoField(t *testing.T) {
+	more := addLaterOptions(t)
+	var schedule model.PatchOptions
+	runoption.Of(&client.RunOptions{More: more, On: "n1"}).Fill(&schedule)
+	const flags = "--cool-down 1h --on n1 --quiet --tags a,b"
+	if got := hostrun.ScheduleFlags(model.PatchSchedule{Options: &schedule}); got != flags {
+		t.Errorf("the schedule has %s", got)
+	}
+	body, _ := json.Marshal(schedule)
+	request, err := start.Parse(body, time.Now())
+	more["on"] = "n1"
+	if err != nil || !maps.Equal(request.Options.More, more) {
+		t.Errorf("%s: the run records %v, %v", body, request.Options.More, err)
+	}
+}
+
+func TestLaterOption_Refusals(t *testing.T) {
+	addLaterOptions(t)
+	for more, want := range map[string]string{
+		`{"coolDown":"2d"}`: `run option coolDown: "2d" is not a time from 0s to 1 day`,
+		`{"quiet":"yes"}`:   `run option quiet: "yes" is not valid: write true`,
+		`{"tags":""}`:       "run option tags: it is empty",
+		`{"speed":"1"}`:     `unknown field "speed" in more`,
+		`{"first":"n1"}`:    `unknown field "first" in more`, // a schedule's guards read only the field
+	} {
+		_, err := start.Parse([]byte(`{"more":`+more+`}`), time.Now())
+		if model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", more, err, want)
+		}
+	}
+}
