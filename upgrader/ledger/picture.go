@@ -24,6 +24,8 @@ type Picture struct {
 	NoLeader string                  // why this member knows no leader, or ""; for display only
 	Former   map[string]model.Member // Members and the removed members of some runs; see Shown
 	Past     []model.Upgrade         // ended upgrades; loaded only by WithPast
+	LeftOut  LeftOut                 // for display only; see ReadLeftOut
+	Troubles fsm.Troubles            // for display only
 
 	Parked       []model.Upgrade    // finished upgrades of services that a host has yet to catch up with
 	Maintenance  *model.Maintenance // the oldest maintenance, or nil
