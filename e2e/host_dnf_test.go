@@ -107,12 +107,12 @@ func TestHosts_UndoWithDnf(t *testing.T) {
 	check(t, first.PowerOff(testContext(t)))
 	check(t, l.OpenGate("post"))
 	check(t, first.PowerOn(testContext(t)))
-	wantWords(t, wait(7), "old versions reinstalled: kv 1.0.0-1")
+	wantWords(t, wait(7), "The update of kv ", "and was undone")
 	l.wantUndo(model.Undone)
 	l.wantWithheld("kv")
 
 	l.on(l.Hosts[0], "theseus run resume")
-	wantWords(t, l.theseus(0, "run show --follow"), "withheld: kv")
+	wantWords(t, l.theseus(0, "run show --follow"), "1 update left out", "withheld")
 	l.wantReleases(2, "kv-1")
 	l.awaitSettled()
 }

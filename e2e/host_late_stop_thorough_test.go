@@ -159,7 +159,7 @@ func TestLateStop_ScriptsAndFaults(t *testing.T) {
 	l.step("a bad script is undone", func(t *testing.T, l hostLab) {
 		l.wantWithheld()
 		l.publish(notesDeb("3", "false"))
-		wantWords(t, l.theseus(7, patchNow+" --on n3"), "again with its services stopped", "the host is healthy again")
+		wantWords(t, l.theseus(7, patchNow+" --on n3"), "again with its services stopped", "healthy again")
 		l.wantWithheld("notes")
 		l.on(h, unshielded)
 	})

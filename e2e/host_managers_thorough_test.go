@@ -38,7 +38,7 @@ func checkAptLeavesOut(t *testing.T, l hostLab) {
 		printf '%s\n' 'exclude: ["gpu-*"]' 'before: event before' 'after: event after' > ` + hostSettings)
 	l.publish(lab.Deb{Name: "pinned", Version: "2"}, lab.Deb{Name: "gpu-driver", Version: "2"}, lab.Deb{Name: "stuck", Version: "2", Depends: "nowhere"},
 		lab.Deb{Name: "library", Version: "1"}, lab.Deb{Name: "notes", Version: "1.1.0", Depends: "library"})
-	wantWords(t, l.patchWithoutRepository(""), "n1, n2, n3: patched in part, updates of gpu-driver, pinned, stuck were left out")
+	wantWords(t, l.patchWithoutRepository(""), "3 updates left out", "holds it with apt-mark", "excludes it in host.yaml")
 	for name, version := range map[string]string{"notes": "1.1.0", "library": "1", "pinned": "1", "gpu-driver": "1", "stuck": "1"} {
 		l.wantVersions(name, everywhere(version))
 	}
@@ -113,7 +113,7 @@ func checkDnf(t *testing.T, l hostLab) {
 	l.wantOut(0)
 	wantWords(t, l.theseus(0, "host patch --security --dry-run"), "nothing to do")
 
-	wantWords(t, l.patchWithoutRepository(""), "n1, n2, n3: patched in part, restarted kv, updates of pinned were left out")
+	wantWords(t, l.patchWithoutRepository(""), "Patched 3 hosts", "1 update left out", "restarted kv", "pinned")
 	wantRPMs("kv-2 library-1 notes-2 pinned-1")
 	l.wantOut(3)
 }

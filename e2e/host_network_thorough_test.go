@@ -47,7 +47,7 @@ func TestHosts_CutOff(t *testing.T) {
 	undone := func(l hostLab, h *lab.Host, flags string) int {
 		boots := h.Boots()
 		args := strings.Fields(patchNow + " -o table --first " + h.Name + flags)
-		wantWords(l.t, l.begin(l.others(h)[0], args...)(7), "its network was damaged", "the host is healthy again")
+		wantWords(l.t, l.begin(l.others(h)[0], args...)(7), "its network was damaged", "healthy again")
 		l.wantVersions("uplink", everywhere("1.0.1"))
 		return h.Boots() - boots
 	}

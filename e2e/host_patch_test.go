@@ -65,7 +65,7 @@ func checkHostList(t *testing.T, l hostLab) {
 	if want := []string{"n1 true 1 no []", "n2 true 1 no [kv]", "n3 true 0 yes []"}; !slices.Equal(got, want) {
 		t.Errorf("the hosts are %q, want %q", got, want)
 	}
-	wantWords(t, l.theseus(0, "host list"), "restart: kv (kv)", "0, 1 held", "reboot: /run/reboot-required exists", "theseus")
+	wantWords(t, l.theseus(0, "host list"), "restart: kv (kv)", "0, 1 left", "reboot: /run/reboot-required exists", "theseus")
 
 	l.on(l.Hosts[1], "systemctl restart kv")
 	l.on(l.Hosts[2], "apt-mark unhold notes; rm /run/reboot-required")
@@ -159,7 +159,7 @@ func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
 	// Either the start or the health check notices the exit.
 	wantWords(t, unwrapped(l.theseus(1, patchNow)),
-		"kv.service has failed", "changed packages: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
+		"kv.service has failed", "still has kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
 	first := l.wantOut(1)[0]
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))

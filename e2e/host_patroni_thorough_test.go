@@ -13,7 +13,7 @@ import (
 )
 
 // Both builds start and listen. A stranger can see that the first offers no known way to log in. The second computes wrong keys.
-func TestPatroni_PgbouncerWithoutLogins(t *testing.T) {
+func TestPatroni_PgbouncerCauseOfins(t *testing.T) {
 	t.Parallel()
 	l := newPatroniLab(t, builder.PatroniRoot)
 	const version = "dpkg-query --show pgbouncer"
@@ -134,7 +134,7 @@ func TestPatroni_LibpqWithoutTLS(t *testing.T) {
 
 	out := l.theseus(7, patchNow+" --first n2 --bake 1s --health-wait 1m")
 
-	wantWords(t, out, "the healthy command", "the host is healthy again")
+	wantWords(t, out, "the healthy command", "healthy again")
 	l.wantAsBefore(version, before)
 	for _, h := range l.others(l.host("n2")) {
 		l.on(h, "if grep 'upgrade libpq5' /var/log/dpkg.log; then exit 1; fi")
@@ -168,7 +168,7 @@ func TestPatroni_DeafHAProxy(t *testing.T) {
 		"ExecStart=", "ExecStart=/usr/sbin/haproxy -Ws -f /run/deaf.cfg")))
 	l.withClients(func() {
 		out := l.theseus(7, patchNow+" --bake 1s --health-wait 1m --first "+standbys[0].Name)
-		wantWords(t, out, "127.0.0.1:5000", "the host is healthy again")
+		wantWords(t, out, "127.0.0.1:5000", "healthy again")
 	})
 	l.wantWithheld("haproxy")
 

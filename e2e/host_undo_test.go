@@ -69,7 +69,7 @@ func TestHosts_Undo(t *testing.T) {
 	const newDefaults = "echo '# new' | tee -a etc/default/* usr/share/openssh/sshd_config || true"
 	l.rebuild("etcd-server", "u2", newDefaults)
 	l.rebuild("openssh-server", "u1", "f=etc/ssh/sshd_config.d/new.conf; echo 'Bogus yes' > $f; echo /$f >> DEBIAN/conffiles")
-	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2")), "ssh.service", "still updated: etcd-server; the host is healthy again")
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2")), "ssh.service", "and was undone", "still has etcd-server", "healthy again")
 	l.wantUndo(model.Undone)
 	l.theseus(0, "host undo --yes --probation 1s --on n2")
 	l.wantAsBefore(state, before)

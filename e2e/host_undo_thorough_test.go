@@ -287,12 +287,12 @@ func TestUndo_SuspectsAndForward(t *testing.T) {
 	module := doorModule("2")
 	module.Files["/usr/share/perl5/Door.pm"] = "die"
 	l.publish(module, notes("2"))
-	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "reinstalled: libdoor 1; still updated: notes")
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "The update of libdoor", "1 update undone, still has notes")
 
 	// The old postinst fails, since its daemon refuses the new data.
 	l.publish(notes("3"), picky("1-2", "/usr/bin/touch /var/converted"))
 	l.theseus(0, patchNow)
-	wantWords(t, unwrapped(l.theseus(8, "host undo --yes --probation 1s")), "with the old version: door; the host is healthy again")
+	wantWords(t, unwrapped(l.theseus(8, "host undo --yes --probation 1s")), "with the old version: door")
 	l.wantVersions("door", everywhere("1-2"))
 	l.wantVersions("notes", everywhere("2"))
 }

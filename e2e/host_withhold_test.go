@@ -22,7 +22,7 @@ func checkWithholdBadUpdate(t *testing.T, l hostLab) {
 	l.theseus(0, "host withhold kv=1.0.1 --reason crashes")
 	wantWords(t, l.theseus(0, "host withhold"), "1.0.1", "crashes")
 	l.on(l.Hosts[0], "theseus run resume --ignore failed-update")
-	wantWords(t, unwrapped(l.theseus(0, "run show --follow")), "withheld: kv")
+	wantWords(t, unwrapped(l.theseus(0, "run show --follow")), "1 update left out", "withheld")
 	l.wantVersions("kv", everywhere("1.0.0"))
 	l.wantVersions("notes", everywhere("1.1.0"))
 	l.awaitHosts(func(all []model.Host) bool {
@@ -40,7 +40,7 @@ func checkWithholdInRun(t *testing.T, l hostLab) {
 	l.theseus(0, "host allow kv")
 	l.on(l.Hosts[0], "theseus run resume")
 	l.awaitNewestRun(model.RunState(model.OutcomeCompleted))
-	wantWords(t, unwrapped(l.theseus(0, "run show")), "withheld: kv")
+	wantWords(t, unwrapped(l.theseus(0, "run show")), "1 update left out", "withheld")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.0.0"))
 	l.wantVersions("notes", everywhere("1.2.0"))
 	l.wantOut(1)

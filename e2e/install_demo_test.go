@@ -57,8 +57,9 @@ func tryDemo(t *testing.T, bin string) {
 		code: "theseus system upgrade " + packages[2] + " --on-failure rollback || [ $? = 7 ]\n" +
 			"theseus system upgrade why -o table\n" +
 			"theseus system upgrade unstage\n",
-		output: "Error: the upgrade failed: rolled back to 1.0.0; cause: n2: theseusd died 3 times ...\n" +
-			"ended rolled back to 1.0.0; cause: n2: theseusd died 3 times ...\n",
+		output: "Error: The upgrade of Theseus to ... failed, and was rolled back to 1.0.0.\n" +
+			"cause n2: theseusd died 3 times ...\n" + // after the run, and in `why`
+			"cause n2: theseusd died 3 times ...\n",
 	}}, "sh", "-eu")
 
 	docs := filepath.Join(builder.Root(), "docs")

@@ -91,7 +91,7 @@ func TestHops_Resume(t *testing.T) {
 		check(t, h.c.Staged(ctx, m, h.file(1)))
 		h.exits(t, 6, to(4, "--hold"), "(staged; it will be resumed)", "verified the cluster on "+v[1], "theseus system upgrade complete")
 		h.exits(t, 0, to(2, "--soak", "1h"), "(finished; it will be resumed)", "completed "+v[1], "hop 2 of 2",
-			"waits for  the end of the soak")
+			"you can roll it back")
 		h.exits(t, 124, to(4, "--soak", "1h", "--max-wait", "3s"))
 		if s := must[lab.Status](t)(h.c.UpToDate(ctx, m)); s.To != v[2] || s.Outcome != model.OutcomeSoaking {
 			t.Fatalf("the soak was cut short: %+v", s)

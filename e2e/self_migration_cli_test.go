@@ -47,7 +47,7 @@ func TestMigration_CLI(t *testing.T) {
 	says(theseus("jobs", "pace", j.ID, "--rate", faster, "-o", "table"), "paused by admin", "at most "+faster+"/s")
 	theseus("jobs", "resume", j.ID)
 	says(theseus("system", "upgrade", "progress", "--follow"), "data: "+name+": ", fmt.Sprintf(" of %d, ", allItems), "/s, ", "left", "theseus system upgrade complete")
-	says(theseus("system", "upgrade", "complete", "-o", "table"), "completed yes")
+	says(theseus("system", "upgrade", "complete", "-o", "table"), "finished, completed")
 	says(theseus("system", "upgrade", "progress", "-o", "table"), "state completed", "done 100 %")
 	movedOnce(t, c, m)
 }

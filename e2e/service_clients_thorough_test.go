@@ -121,7 +121,7 @@ func TestClients_DeafBuild(t *testing.T) {
 		t.Run(b.recipe, func(t *testing.T) {
 			l := b.boot(t, v100)
 			out := l.theseus(7, patchDeaf)
-			wantWords(t, out, "its clients were served before the turn", b.lost, "the host is healthy again")
+			wantWords(t, out, "its clients were served before the turn", b.lost, "healthy again")
 			if strings.Contains(out, "s3cret") {
 				t.Error("the output has the password")
 			}

@@ -61,8 +61,8 @@ func (o operator) runCases(cases []unitCase) {
 }
 
 const (
-	upgradeEnded = "every host runs app"
-	reverted     = "it runs 1.0.0 again"
+	upgradeEnded = "Every host runs app"
+	reverted     = "n1 reverted, on 1.0.0"
 	// gatedStop blocks a stop of the service while /run/gate exists.
 	gatedStop = `'ExecStopPost=/bin/sh -c "touch /run/stopped; while [ -e /run/gate ]; do sleep 0.05; done"'`
 )
@@ -102,8 +102,8 @@ func TestUnits_Health(t *testing.T) {
 	t.Parallel()
 	newUnitHost(t, v100).runCases([]unitCase{
 		{"a failed start", `stage 'echo "no database with $(cut -d = -f 2 /etc/theseus/services/app.env)"; until journalctl -u app | grep -q "no database"; do sleep 0.05; done; exit 3'; begin; outcome`,
-			[]string{"app.service has failed (exit status 3)", `the log of app.service ends with "no database with ***"`, "!tiger", reverted}},
-		{"a stop that ends with a kill", `app [Service] KillSignal=SIGCONT TimeoutStopSec=200ms; stage; begin; outcome; begin --ignore unit; await 'status | grep -q "^completed *yes"'`,
+			[]string{"app.service has failed (exit status 3)", "log app.service: no database with ***", "!tiger", reverted}},
+		{"a stop that ends with a kill", `app [Service] KillSignal=SIGCONT TimeoutStopSec=200ms; stage; begin; outcome; begin --ignore unit; await 'status | grep -q "^status *finished, completed"'`,
 			[]string{"app did not stop cleanly (systemd killed it at its TimeoutStopSec=)", reverted}},
 		{"a condition skips the start", `app ConditionPathExists=!/opt/app/skip; touch dist/skip; stage; rm dist/skip; begin; outcome`,
 			[]string{"app.service is inactive, and its conditions are not met (ConditionPathExists=!/opt/app/skip)", reverted}},
@@ -123,7 +123,7 @@ func TestUnits_FailureDuringSoak(t *testing.T) {
 			[]string{"app on n1: healthy failed (exit status 1): fix the cause, roll back, or complete anyway", upgradeEnded}},
 		{"a dependent keeps dying", `unit worker.service PartOf=app.service StartLimitIntervalSec=0 [Service] Restart=always RestartSec=0 'ExecStart=/bin/sh -c "until [ -e /run/gate ]; do sleep 0.05; done; echo no queue; sleep 1; exit 1"'
 			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "during the soak"'; rm /run/gate; await 'status | grep -q "^n1 *reverted"'; status`,
-			[]string{"although that unit was running until it was stopped together with app", `the log of worker.service ends with "no queue`}},
+			[]string{"although that unit was running until it was stopped together with app", "log worker.service: no queue"}},
 		{"a dependent exits", `unit worker.service PartOf=app.service [Service] 'ExecStart=/bin/sh -c "until rm /run/gate; do sleep 0.05; done 2>/dev/null"'
 			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "^n1 *reverted"'; status; states worker`,
 			[]string{"worker.service is inactive, although that unit was running until it was stopped together with app", "worker=active"}},

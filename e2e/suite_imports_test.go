@@ -120,7 +120,7 @@ var mayNameKinds = []string{
 	// A rig of tests.
 	"upgrader/internal/agent/rig/",
 	// Released fields and names.
-	"upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
+	"internal/runview/", "upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
 }
 
 func TestKinds_NamedOnlyByWiring(t *testing.T) {

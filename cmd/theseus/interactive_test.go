@@ -184,7 +184,7 @@ func TestGuide_AsksForMissingInput(t *testing.T) {
 		t.Error("started before confirmation")
 	}
 	k.typed("yes\n")
-	k.expect("finished: well")
+	k.expect("well. The upgrade is completed.")
 	if code := k.waitExit(); code != 0 || !k.started(r) {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
@@ -335,7 +335,7 @@ func TestGuide_FollowsRunningUpgrade(t *testing.T) {
 	r := guided(t, `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"working","to-version":"1.1.0"}}`, isFinished)
 	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
 	k.expect("the upgrade to 1.1.0 is in progress")
-	if code := k.waitExit(); code != 0 || k.started(r) || !strings.Contains(k.all, "finished: well") {
+	if code := k.waitExit(); code != 0 || k.started(r) || !strings.Contains(k.all, "well. The upgrade is completed.") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }

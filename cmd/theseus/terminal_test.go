@@ -159,9 +159,15 @@ func TestFollow_RedrawsInPlace(t *testing.T) {
 	const want = `03:00:00 one[2J
 03:00:09 two
 
-MEMBER  PROGRESS      STEP
-n1      [##########]  done
-finished: well
+well.
+
+needs you  no
+
+MEMBER  STATE
+n1      done
+
+status  finished
+run     upgrade
 `
 	all := onTerminal(t, r, nil, "system", "upgrade", "status", "--follow")
 	if diff := cmp.Diff(want, shown(t, all)); diff != "" {

@@ -21,7 +21,7 @@ func TestDueNotices_EveryRun(t *testing.T) {
 	p := ledger.Picture{Upgrade: patchOn("a", model.PhaseRolling), Others: []*model.Upgrade{patchOn("b", model.PhaseFailed)}}
 	p.Upgrade.Bake = &model.Bake{Over: true, Superseded: []string{"redis 7"}}
 	var got []string
-	for _, n := range dueNotices(p, patchOn("c", model.PhaseFinished), patchOn("d", model.PhaseFinished)) {
+	for _, n := range worded(p, patchOn("c", model.PhaseFinished), patchOn("d", model.PhaseFinished)) {
 		got = append(got, n.About.Upgrade+" "+n.Type)
 	}
 	if want := []string{"c upgrade.finished", "d upgrade.finished", "a patch.superseded", "b upgrade.failed"}; !slices.Equal(got, want) {
@@ -53,7 +53,7 @@ func TestDueNotices_Approval(t *testing.T) {
 		up.Bake = &model.Bake{Wait: &approval}
 		change(up)
 		p := ledger.Picture{Cluster: model.Cluster{Level: level}, Upgrade: up}
-		for _, n := range slices.Concat(dueNotices(p), heldUp(p)) {
+		for _, n := range slices.Concat(worded(p), heldUp(p)) {
 			types = append(types, n.Type)
 			ids = append(ids, n.ID)
 		}

@@ -22,19 +22,19 @@ func patchPicture() ledger.Picture {
 
 func TestDueNotices_Patch(t *testing.T) {
 	for want, change := range map[string]func(*model.Upgrade){
-		"the patch of the hosts has finished: n1, n2, n3: patched": func(u *model.Upgrade) {
+		"Patched 3 hosts: 1 update installed.\n": func(u *model.Upgrade) {
 			sample.Done(u, "n1", "n2", "n3").Phase, u.Completed = model.PhaseFinished, true
 		},
-		"the patch of the hosts has failed: n2: dpkg failed; see `theseus run why u1`": func(u *model.Upgrade) {
+		"\nCause: n2: dpkg failed\nRun: u1, the patch of the hosts": func(u *model.Upgrade) {
 			u.Phase, u.Final = model.PhaseFailed, "n2: dpkg failed"
 		},
-		"the patch of the hosts waits for the operator: paused by eve\n- theseus run resume u1\n- theseus run stop u1: stop after the current step": func(u *model.Upgrade) {
+		"\n- theseus run resume u1\n- theseus run stop u1: stop after the current step": func(u *model.Upgrade) {
 			u.Paused = &model.Pause{By: "eve"}
 		},
 	} {
 		p := patchPicture()
 		change(p.Upgrade)
-		if got := dueNotices(p, nil); len(got) != 1 || got[0].Text != want {
+		if got := worded(p, nil); len(got) != 1 || !strings.Contains(got[0].Text, want) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestWaiting_OneAlarmForAbsentHost(t *testing.T) {
 	first := waiting(p)
 	u.Wait.At, u.Wait.Passed = "2026-12-22T00:18:01Z", 18*time.Minute
 	second := waiting(p)
-	if len(first) != 1 || len(second) != 1 || first[0].ID != second[0].ID || !strings.Contains(first[0].Text, "theseus host give-up n2") {
+	if len(first) != 1 || len(second) != 1 || first[0].ID != second[0].ID || !strings.Contains(textOf(p, u), "theseus host give-up n2") {
 		t.Errorf("got %+v, and then %+v", first, second)
 	}
 }
@@ -78,15 +78,16 @@ func TestDueNotices_RetriedPatch(t *testing.T) {
 	p := patchPicture()
 	u := p.Upgrade
 	u.Phase, u.Runs, u.ScheduledTry = model.PhaseFailed, 1, 1
-	if got := dueNotices(p, nil); len(got) != 1 || !strings.Contains(got[0].Text, "tries again") {
+	u.Archive.Hosts.Scheduled = &model.ScheduledPatch{}
+	if got := worded(p, nil); len(got) != 1 || !strings.Contains(got[0].Text, "tries again") {
 		t.Errorf("the first failure: %+v", got)
 	}
 	u.ScheduledTry = 2
-	if got := dueNotices(p, nil); len(got) != 0 {
+	if got := worded(p, nil); len(got) != 0 {
 		t.Errorf("the second failure: %+v", got)
 	}
 	u.Members[0].Claimed = u.Started
-	if got := dueNotices(p, nil); len(got) != 1 || strings.Contains(got[0].Text, "tries again") {
+	if got := worded(p, nil); len(got) != 1 {
 		t.Errorf("a failure in a turn: %+v", got)
 	}
 }

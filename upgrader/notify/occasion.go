@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -25,7 +26,7 @@ import (
 const blockedThreshold = 5 * time.Minute
 
 // dueNotices returns the messages for the runs on record and the newest ones in the history. It is
-// deterministic, so all members derive the same messages.
+// deterministic, so all members derive the same messages. Those about a run's end or wait get their text from withText.
 func dueNotices(p ledger.Picture, past ...*model.Upgrade) (all []model.Notice) {
 	for _, u := range slices.Concat(past, p.Runs()) {
 		if u != nil && u.Started != "" {
@@ -59,7 +60,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 			n.About.Member = row.ID
 		}
 		n.About.Service = row.Service
-		n.Text = revertedText(u, row, n.About.Member) + because(n.About.Reason)
+		n.Text = revertedText(u, row, n.About.Member) + because(runview.CauseOf(n.About.Reason))
 		all = append(all, n)
 	}
 	return all
@@ -80,16 +81,11 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	switch {
 	case u.Phase == model.PhaseFinished:
 		n = newNotice(p, u, model.NoticeFinished, "")
-		n.Text = fmt.Sprintf("%s has finished: %s", subject(u), s.Final)
-		if service := pass.Unfinalized(u); service != "" {
-			n.Text += "; the finalize command of " + service + " is still to run, and a failure of it gets another message"
-		}
 	case kind.Of(u).Repeats(u):
 		return nil
 	case s.Outcome == model.OutcomeFailed:
 		n = newNotice(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
-		n.Text = kind.Of(u).Failed(u, subject(u), because(s.Final), kind.Command(u, "why"))
 	case s.Outcome == model.OutcomeRolledBack:
 		// Earlier releases report every rollback as a failure. Use the same message ID as they do, so that a new
 		// leader on another version sends no duplicate.
@@ -98,7 +94,6 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 			n.Type = model.NoticeRolledBack
 		}
 		n.About.Reason = legacy.WithRollbackCause(rollbackReason(u), u.Back, u.Transcript)
-		n.Text = fmt.Sprintf("%s was rolled back", subject(u)) + because(n.About.Reason)
 	default:
 		return nil
 	}
@@ -167,9 +162,7 @@ func approval(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		return nil
 	}
 	n := newNotice(p, u, model.NoticeApproval, "")
-	review := "theseus run approve " + target.Short(u.ID) + " --dry-run"
-	n.About.Choices = []string{review}
-	n.Text = fmt.Sprintf("Approval wanted: the bake has passed in %s\nReview: %s", subject(u), review)
+	n.About.Choices = []string{"theseus run approve " + target.Short(u.ID) + " --dry-run"}
 	return []model.Notice{n}
 }
 
@@ -187,10 +180,6 @@ func heldUp(p ledger.Picture) (all []model.Notice) {
 func waitNotice(p ledger.Picture, u *model.Upgrade, w *report.WaitingFor, key string) model.Notice {
 	n := newNotice(p, u, model.NoticeWaiting, key)
 	n.About.Reason, n.About.Choices = w.What, w.Choices
-	n.Text = fmt.Sprintf("%s waits for %s", subject(u), w.What)
-	for _, c := range w.Choices {
-		n.Text += "\n- " + c
-	}
 	return n
 }
 

@@ -43,7 +43,7 @@ func TestDueNotices_ByState(t *testing.T) {
 			started(c.u)
 		}
 		p := ledger.Picture{Upgrade: c.u, Members: sample.Members(), Cluster: model.Cluster{ID: "c", Version: "1.0.0"}}
-		all := dueNotices(p, nil)
+		all := worded(p, nil)
 		var types []string
 		text := ""
 		for _, n := range all {
@@ -52,7 +52,7 @@ func TestDueNotices_ByState(t *testing.T) {
 		if !slices.Equal(types, c.types) || !strings.Contains(text, c.wantText) {
 			t.Errorf("%s: %q: %s", c.name, types, text)
 		}
-		for i, n := range dueNotices(p, nil) {
+		for i, n := range worded(p, nil) {
 			if n.ID != all[i].ID {
 				t.Errorf("%s: a message has two ids", c.name)
 			}
@@ -68,12 +68,12 @@ func TestDueNotices_NamesRequester(t *testing.T) {
 		}
 	})
 	started(u)
-	all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
+	all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
 	if len(all) != len(u.Members)+1 {
 		t.Fatalf("the messages are %+v", all)
 	}
 	for _, n := range all {
-		if !strings.HasSuffix(n.Text, ": alice asked for the rollback") || n.About.Reason != "alice asked for the rollback" {
+		if !strings.Contains(n.Text, "alice asked") || n.About.Reason != "alice asked for the rollback" {
 			t.Errorf("%s: %s", n.Type, n.Text)
 		}
 	}
@@ -86,11 +86,11 @@ func TestDueNotices_FromHistory(t *testing.T) {
 	now := sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Runs = past.Runs + 1 })
 	started(now)
 	p := ledger.Picture{Upgrade: now, Members: sample.Members()}
-	if all := dueNotices(p, past); len(all) != 1 || all[0].Type != model.NoticeFailed {
+	if all := worded(p, past); len(all) != 1 || all[0].Type != model.NoticeFailed {
 		t.Errorf("the messages are %+v", all)
 	}
 	now.Runs = past.Runs
-	if one, other := dueNotices(p, past), dueNotices(ledger.Picture{Upgrade: past, Members: p.Members}, nil); one[0].ID != other[0].ID {
+	if one, other := worded(p, past), dueNotices(ledger.Picture{Upgrade: past, Members: p.Members}, nil); one[0].ID != other[0].ID {
 		t.Error("the ID changed when the run entered the history")
 	}
 }
@@ -122,7 +122,7 @@ func TestWaiting_NewIDPerReason(t *testing.T) {
 		if c.job != nil {
 			u.Job = c.job.ID
 		}
-		for _, n := range dueNotices(ledger.Picture{Upgrade: u, Members: sample.Upgraded(c.on...), Job: c.job}, nil) {
+		for _, n := range worded(ledger.Picture{Upgrade: u, Members: sample.Upgraded(c.on...), Job: c.job}, nil) {
 			if n.Type != model.NoticeWaiting {
 				continue
 			}
@@ -156,8 +156,8 @@ func TestDueNotices_CauseOfRollback(t *testing.T) {
 	u.Phase, u.Back = model.PhaseFailed, model.BackDone
 	started(u)
 	u.Transcript = append(u.Transcript, "T rolling back to 1.0.0: n3: not verified within 1h")
-	all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
-	if len(all) != 1 || !strings.HasSuffix(all[0].Text, "; cause: n3: not verified within 1h") {
+	all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
+	if len(all) != 1 || !strings.Contains(all[0].Text, "\nCause: n3: not verified within 1h\n") {
 		t.Errorf("the messages are %+v", all)
 	}
 }
@@ -172,7 +172,7 @@ func TestDueNotices_RolledBackOrFailedType(t *testing.T) {
 		u.Phase, u.Asked, u.Back = model.PhaseFailed, c.asked, c.back
 		started(u)
 		p := ledger.Picture{Upgrade: u, Members: sample.Members()}
-		all := dueNotices(p, nil)
+		all := worded(p, nil)
 		if len(all) != 1 || all[0].Type != c.want || !slices.Contains(model.NoticeTypes(), c.want) {
 			t.Errorf("%s: %+v, want one %s", c.name, all, c.want)
 		} else if released := newNotice(p, u, "upgrade.failed", string(all[0].About.Outcome)); all[0].ID != released.ID {

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
@@ -66,14 +67,19 @@ func debounce(p ledger.Picture, n model.Notice) time.Duration {
 	return 0
 }
 
-// withCall adds a run's call to its message, so that the first message has the command too.
+// withCall adds the command of a run's call to its message, so that the first message has it too.
 func withCall(n model.Notice, run *model.Upgrade, calls []model.OperatorCall) model.Notice {
-	if i := slices.IndexFunc(calls, func(call model.OperatorCall) bool { return call.Run == run.ID }); i >= 0 {
-		n.Text = calls[i].Text + "\n" + n.Text
-		n.About.NeedsOperator = true
-		if n.Type == model.NoticeFailed { // a wait has choices of its own
-			n.About.Choices = []string{calls[i].Command}
-		}
+	i := slices.IndexFunc(calls, func(call model.OperatorCall) bool { return call.Run == run.ID })
+	if i < 0 {
+		return n
+	}
+	call := calls[i]
+	if !strings.Contains(n.Text, call.Command) {
+		n.Text += "\nNeeds you: " + call.Text
+	}
+	n.About.NeedsOperator = true
+	if n.Type == model.NoticeFailed { // a wait has choices of its own
+		n.About.Choices = []string{call.Command}
 	}
 	return n
 }

@@ -20,7 +20,7 @@ func TestNeedsOperator_FailedPatch(t *testing.T) {
 				Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Purpose: purpose}}},
 				Members: []model.Progress{{ID: "n1", Step: model.StepFailed, Attempt: 1, Claimed: "then", Host: work}}}
 			started(u)
-			all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()})
+			all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()})
 			silent := undone && purpose == model.PatchSearch
 			if (len(all) == 0) != silent || !silent && needsOperator(all[0], u) == undone {
 				t.Errorf("%s, undone %v: the messages are %+v", purpose, undone, all)
@@ -54,12 +54,12 @@ func TestSearch_ReportsItsResult(t *testing.T) {
 			u.Withheld = append(u.Withheld, model.PackageVersion{Package: name, Version: "2", Source: name})
 		}
 		started(u)
-		all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()})
+		all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()})
 		if len(all) != want {
 			t.Fatalf("with the suspects %s, the messages are %+v", suspects, all)
 		}
 		for _, n := range all {
-			if needsOperator(n, u) || !strings.Contains(n.Text, "bad=2; that is the bad update") {
+			if needsOperator(n, u) || !strings.HasPrefix(n.Text, "The update of bad failed on n1, and was undone.\nNext: That is the bad update") {
 				t.Errorf("the message is %+v", n)
 			}
 		}

@@ -189,7 +189,11 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duratio
 			soon = min(soon, left)
 			continue
 		}
-		err := s.ledger().Propose(ctx, fsm.OpNoticePut, fsm.NoticePut{Notice: n})
+		n, err := s.withText(p, n)
+		if err != nil {
+			return 0, err
+		}
+		err = s.ledger().Propose(ctx, fsm.OpNoticePut, fsm.NoticePut{Notice: n})
 		if err != nil && !errors.Is(err, fsm.ErrExists) {
 			return 0, err
 		}

@@ -44,33 +44,8 @@ func packageCommand(p ledger.Picture, version string) string {
 	return command
 }
 
-// Action is an operation that an operator can request now. It is for the dashboard and other programs.
-type Action struct {
-	ID      string `json:"id"`      // the CLI subcommand
-	Command string `json:"command"` // the full command line
-	Method  string `json:"method"`  // HTTP method
-	Path    string `json:"path"`
-	Body    any    `json:"body,omitempty"`
-
-	Effect string `json:"effect"`          // a description of the result
-	Undo   string `json:"undo,omitempty"`  // how to undo it; absent if that is impossible
-	Until  string `json:"until,omitempty"` // RFC 3339; when it stops being available
-}
-
 func actionOf(id, method, path, effect, undo string) Action {
 	return Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
-}
-
-// For returns the action for one of several runs. An action for the staged package stays as it is.
-func (a Action) For(up *model.Upgrade) Action {
-	command := kind.Command(up, a.ID)
-	if words := strings.Fields(command); words[1] == "run" {
-		a.Command = command
-		a.Method = "POST"
-		a.Path = "/api/v3/runs/" + up.ID + "/" + words[2]
-		a.Effect = strings.Replace(a.Effect, "the upgrade", "the run", 1)
-	}
-	return a
 }
 
 // StartAction returns the action that starts an upgrade, or continues a failed one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -55,18 +56,9 @@ type PastUpgrade struct {
 	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
 
 	// Set only for an upgrade of services.
-	Passes         []servicePass         `json:"passes,omitempty"`
+	Passes         []runview.Pass        `json:"passes,omitempty"`
 	Point          *PointOfNoReturn      `json:"point-of-no-return,omitempty"`
 	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
-}
-
-// PastOptions holds the options of a run.
-type PastOptions struct {
-	Deadline  string   `json:"deadline"`
-	Probation string   `json:"probation"`
-	Soak      string   `json:"soak,omitempty"`
-	Window    string   `json:"window,omitempty"`
-	Exclude   []string `json:"exclude,omitempty"` // names, or IDs after a restore
 }
 
 // PastMember is one member's result in an ended upgrade.

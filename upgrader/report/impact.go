@@ -7,22 +7,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Impact is an upgrade's effect on one member's clients, as probed by other members.
-type Impact struct {
-	Out    string   `json:"out-of-service"` // the longest wait for a new connection to be served: 312ms; 0s if it stayed up
-	Stall  string   `json:"longest-stall"`  // the longest wait for a write or a consistent read
-	Probes int      `json:"probes"`
-	Failed int      `json:"failed-probes"`
-	Series []Moment `json:"series,omitempty"` // older entries cover longer intervals
-}
-
-// Moment holds a member's slowest response from At until the next Moment.
-type Moment struct {
-	At      string `json:"at"`         // RFC 3339
-	Slowest int64  `json:"slowest-ms"` // milliseconds
-	Failed  int    `json:"failed"`
-}
-
 // impactsOf returns the impact on each member that was probed in the last run, by ID.
 func impactsOf(up *model.Upgrade) map[string]*Impact {
 	all := map[string]*Impact{}

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -25,7 +25,7 @@ func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
 	}
 	for _, up := range history {
 		if !slices.ContainsFunc(all, func(r model.Run) bool { return r.ID == up.ID }) {
-			all = append(all, pastRun(up, p.Shown()))
+			all = append(all, pastRun(p, up))
 		}
 	}
 	const notStarted = "~" // sorts after every time
@@ -74,7 +74,7 @@ func recordedRun(p ledger.Picture) model.Run {
 	r.State = runState(p, w)
 	r.Detail = cmp.Or(w.Why, "waits for "+w.What)
 	if r.Outcome != "" {
-		r.Detail = finalNow(up, p.Shown())
+		r.Detail = detail(p, r, finalNow(up, p.Shown()))
 	}
 	return r
 }
@@ -104,26 +104,53 @@ func runState(p ledger.Picture, w *WaitingFor) model.RunState {
 	return model.RunWorking
 }
 
-func pastRun(up model.Upgrade, members map[string]model.Member) model.Run {
+// detail shortens the stored result of the ended run in p. That of a run of hosts has a clause for each host and update.
+func detail(p ledger.Picture, r model.Run, final string) string {
+	up := p.Upgrade
+	if up.Archive.Hosts == nil {
+		return runview.CauseOf(final)
+	}
+	view := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts}
+	for _, row := range up.Members {
+		name := cmp.Or(p.Shown()[row.ID].Name, row.ID)
+		view.Nodes = append(view.Nodes, runview.Node{Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host, Withdrawn: row.Withdrawn})
+	}
+	addHosts(&view, p)
+	return runview.Summarize(view).Line()
+}
+
+func pastRun(p ledger.Picture, up model.Upgrade) model.Run {
+	members := p.Shown()
 	r := runOf(&up, members)
 	r.Status = pastStatus(up)
 	r.Outcome = pastOutcome(up)
 	r.State = model.RunState(cmp.Or(string(r.Outcome), r.Status))
-	r.Detail = pastFinal(up, members)
+	r.Detail = detail(p.For(&up), r, pastFinal(up, members))
 	return r
 }
 
 // PastProfile renders a run of the history in the form of the tracking profile.
-func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
-	r := pastRun(up, p.Shown())
-	up.Phase = model.Phase(r.Status) // a stopped run keeps its last phase
-	prof := Profile(p.For(&up))
-	for _, ofOpenRuns := range []string{"waiting-for", "paused", "staging"} {
-		delete(prof.Params, ofOpenRuns)
-	}
-	maps.Copy(prof.Params, map[string]any{"past": true, "outcome": r.Outcome, "final-state": r.Detail,
-		"issues": []string{}, "actions": []Action{}, "rollback-possible": false, "needs-operator": false})
-	return prof
+func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile { return PastView(p, up).Profile() }
+
+// PastView is like View for a run of the history.
+func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
+	outcome := pastOutcome(up)
+	final := pastFinal(up, p.Shown())
+	up.Phase = model.Phase(pastStatus(up)) // a stopped run keeps its last phase
+	r := View(p.For(&up))
+	r.Past = true
+	r.Outcome = outcome
+	r.FinalState = final
+	r.Issues = []string{}
+	r.Actions = []Action{}
+	r.RollbackPossible = false
+	r.NeedsOperator = false
+	r.WaitingFor = nil
+	r.Causes = nil
+	r.Health = nil
+	r.Paused = nil
+	r.Staging = ""
+	return r
 }
 
 // RefuseUnknownRun returns the error for a name that no run has.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -19,14 +20,6 @@ import (
 func RollbackPossible(p ledger.Picture) bool {
 	up := p.Upgrade
 	return !up.Completed && up.NoReturn == nil && kind.Of(up).CanRevert && len(Bound(p)) == 0
-}
-
-// PointOfNoReturn describes each service's point of no return in an upgrade, and says whether that point has
-// been passed. Services without such a point are omitted.
-type PointOfNoReturn struct {
-	When   []string `json:"when"`
-	Passed string   `json:"passed,omitempty"` // RFC 3339
-	Next   bool     `json:"next"`             // the next turn passes the point of no return
 }
 
 // PointOf returns the point of no return of an upgrade, or nil if it has none.
@@ -46,22 +39,11 @@ func PointOf(up *model.Upgrade) *PointOfNoReturn {
 	return point
 }
 
-// servicePass is one element of the tracking profile's "passes" param.
-type servicePass struct {
-	Service  string             `json:"service"`
-	From     string             `json:"from"`
-	To       string             `json:"to"`
-	Rollback model.RollbackRule `json:"rollback"`
-	Current  bool               `json:"current"` // the "nodes" param shows this pass
-	Hosts    int                `json:"hosts"`
-	Finished int                `json:"finished"`
-}
-
 // passesOf returns the passes of an upgrade (one per service), and marks the current pass, if any.
-func passesOf(up *model.Upgrade, current string) (all []servicePass) {
+func passesOf(up *model.Upgrade, current string) (all []runview.Pass) {
 	for _, b := range up.Archive.Services {
 		part := pass.Of(up, b.Name)
-		one := servicePass{Service: b.Name, From: pass.Lowest(part.Members), To: b.Version, Rollback: pass.Rule(up, b.Name),
+		one := runview.Pass{Service: b.Name, From: pass.Lowest(part.Members), To: b.Version, Rollback: pass.Rule(up, b.Name),
 			Current: b.Name == current, Hosts: len(part.Members)}
 		for _, row := range part.Members {
 			if rollout.Finished(row) {
@@ -73,27 +55,16 @@ func passesOf(up *model.Upgrade, current string) (all []servicePass) {
 	return all
 }
 
-// addPasses adds the details of each pass to the tracking profile of an upgrade of services.
-func addPasses(params map[string]any, up *model.Upgrade) {
-	params["service"], params["passes"] = up.Archive.Service, passesOf(up, pass.Shown(up).Pass)
-	from, to := pass.Labels(up)
-	if from != "" {
-		params["from-label"] = from
-	}
-	if to != "" {
-		params["to-label"] = to
-	}
-	if point := PointOf(up); point != nil {
-		params["point-of-no-return"] = point
-	}
-	if warning := outage.UndoWarning(up.Outage); warning != "" && !up.Completed {
-		params["undo-warning"] = warning
-	}
-	if warning := unstageWarning(up); warning != "" {
-		params["unstage-warning"] = warning
-	}
-	if len(up.ServiceBackups) > 0 {
-		params["service-backups"] = up.ServiceBackups
+// addPasses adds the details of an upgrade of services to its view.
+func addPasses(r *runview.Run, up *model.Upgrade) {
+	r.Service = up.Archive.Service
+	r.Passes = passesOf(up, pass.Shown(up).Pass)
+	r.FromLabel, r.ToLabel = pass.Labels(up)
+	r.Point = PointOf(up)
+	r.UnstageWarning = unstageWarning(up)
+	r.ServiceBackups = up.ServiceBackups
+	if !up.Completed {
+		r.UndoWarning = outage.UndoWarning(up.Outage)
 	}
 }
 

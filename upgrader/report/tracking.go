@@ -1,9 +1,12 @@
 package report
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -16,93 +19,109 @@ import (
 
 // Profile renders the upgrade record as the tracking profile: the profile from which users and Digital
 // Rebar's clients read an upgrade's state.
-func Profile(p ledger.Picture) model.Profile {
+func Profile(p ledger.Picture) model.Profile { return View(p).Profile() }
+
+// View returns the params of the tracking profile. Package status adds those that need more than the records.
+func View(p ledger.Picture) runview.Run {
 	p = p.Whole()
 	up := p.Upgrade
-	params := map[string]any{
-		"id":           up.ID,
-		"kind":         kind.Of(up).ID,
-		"status":       up.Status(),
-		"transcript":   append([]string{}, up.Transcript...),
-		"progress":     Percent(up),
-		"archive":      "sha256:" + up.Archive.Digest,
-		"from-version": up.From,
-		"to-version":   up.Archive.Version,
-		"completed":    up.Completed,
-		"nodes":        nodes(p),
-		"issues":       Issues(p),
+	r := runview.Run{
+		ID:               up.ID,
+		Kind:             kind.Of(up).ID,
+		Service:          staging.Product,
+		Archive:          "sha256:" + up.Archive.Digest,
+		From:             up.From,
+		To:               up.Archive.Version,
+		Status:           up.Status(),
+		Outcome:          outcomeOf(up),
+		Completed:        up.Completed,
+		Progress:         Percent(up),
+		Nodes:            nodes(p),
+		Transcript:       append([]string{}, up.Transcript...),
+		HandOvers:        handOversOf(up),
+		Issues:           Issues(p),
+		NeedsOperator:    needsOperator(p),
+		RollbackPossible: RollbackPossible(p),
+		Restart:          up.Archive.Restart,
+		Hosts:            up.Archive.Hosts,
 	}
-	addCourse(params, p)
-	addRequests(params, p)
-	params["rollback-possible"] = RollbackPossible(p)
-	params["needs-operator"] = needsOperator(p)
-	params["service"] = staging.Product
+	addCourse(&r, p)
+	addRequests(&r, p)
 	if kind.Of(up).HasPasses {
-		addPasses(params, up)
+		addPasses(&r, up)
 	}
-	if up.Options.Beside() {
-		params["selection"] = selectionOf(up.Options)
+	if r.Hosts != nil {
+		addHosts(&r, p)
 	}
-	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
-	kind.Of(up).AddToProfile(up, &prof)
-	prof.Fill()
-	return prof
+	r.Health = healthOf(p, r)
+	return r
 }
 
-// addCourse adds the params that say what the upgrade has done, does now, and waits for.
-func addCourse(params map[string]any, p ledger.Picture) {
+// addCourse adds what the upgrade has done, does now, and waits for.
+func addCourse(r *runview.Run, p ledger.Picture) {
 	up := p.Upgrade
-	if status := up.Status(); status == "finished" || status == "failed" {
-		params["final-state"] = finalNow(up, p.Shown())
+	if r.Ended() {
+		r.FinalState = finalNow(up, p.Shown())
 	}
 	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
-		node, state := working(p)
-		if node != "" {
-			params["working-node"] = node
-		}
-		params["working-state"] = state
-	}
-	if moves := handOversOf(up); len(moves) > 0 {
-		params["hand-overs"] = moves
+		r.WorkingNode, r.WorkingState = working(p)
 	}
 	if up.Runs > 0 {
-		params["started"], params["runs"] = up.Started, up.Runs
-	}
-	if outcome := outcomeOf(up); outcome != "" {
-		params["outcome"] = outcome
-	}
-	if w := Waiting(p); w != nil {
-		params["waiting-for"] = w
+		r.Started = up.Started
+		r.Runs = up.Runs
 	}
 	if up.Proof != nil {
-		params["proof"] = proofOf(p)
+		r.Proof = proofOf(p)
+	}
+	r.WaitingFor = Waiting(p)
+	r.Causes = causesOf(p)
+}
+
+// addRequests adds what operators have requested.
+func addRequests(r *runview.Run, p ledger.Picture) {
+	up := p.Upgrade
+	r.AskedBy = askedBy(up)
+	r.Paused = up.Paused
+	r.RollBack = rollbackOf(up)
+	r.Window = up.Options.Window
+	if flags := flagsOf(up.Options, p.Shown()); len(flags) > 0 {
+		r.Flags = flags
+	}
+	if up.Options.Beside() {
+		r.Selection = selectionOf(up.Options)
+	}
+	if p.Staging != nil { // the next package is being staged
+		r.Staging = stagingText(p)
+	}
+	if s := up.Schedule; s != nil {
+		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: optionsOf(s.Options, p.Members)}
 	}
 }
 
-// addRequests adds the params that say what operators have requested.
-func addRequests(params map[string]any, p ledger.Picture) {
+// addHosts adds the details of a patch, an undo or a reboot.
+func addHosts(r *runview.Run, p ledger.Picture) {
 	up := p.Upgrade
-	if by := askedBy(up); by != "" {
-		params["asked-by"] = by
+	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
+		r.Superseded = up.Bake.Superseded
 	}
-	if up.Paused != nil {
-		params["paused"] = up.Paused
+	if r.Ended() && len(p.LeftOut.Withheld) > 0 {
+		r.Withheld = p.LeftOut.Withheld
 	}
-	if back := rollbackOf(up); back != "" {
-		params["roll-back"] = back
+	omitted := slices.Clone(up.Options.Exclude)
+	if r.Hosts.Scheduled != nil {
+		omitted = append(omitted, r.Hosts.Scheduled.LeftOut...)
 	}
-	if up.Options.Window != "" {
-		params["window"] = up.Options.Window
+	omitted = slices.DeleteFunc(omitted, func(id string) bool { return up.Member(id) != nil })
+	r.Omitted = shownNames(p, omitted)
+}
+
+// shownNames returns the sorted names of some members, or their IDs after a restore.
+func shownNames(p ledger.Picture, ids []string) (names []string) {
+	for _, id := range ids {
+		names = append(names, cmp.Or(p.Shown()[id].Name, id))
 	}
-	if flags := flagsOf(up.Options, p.Shown()); len(flags) > 0 {
-		params["flags"] = flags
-	}
-	if p.Staging != nil { // the next package is being staged
-		params["staging"] = stagingText(p)
-	}
-	if up.Schedule != nil {
-		params["scheduled"] = scheduled{At: up.Schedule.At, By: up.Schedule.By, Options: optionsOf(up.Schedule.Options, p.Members)}
-	}
+	natural.Sort(names)
+	return names
 }
 
 // rollbackOf returns the state or result of an upgrade's rollback, or "" if it has none.
@@ -113,57 +132,10 @@ func rollbackOf(up *model.Upgrade) string {
 	return up.Back
 }
 
-// proof is the param "proof": the result of the canary test.
-type proof struct {
-	Node     string   `json:"node"`
-	At       string   `json:"at"`
-	WayBack  bool     `json:"way-back"` // the previous binary can read the new one's records
-	Findings []string `json:"findings"`
-}
-
-func proofOf(p ledger.Picture) proof {
+func proofOf(p ledger.Picture) *runview.Proof {
 	made := p.Upgrade.Proof
-	return proof{Node: p.Members[made.Member].Name, At: made.At, WayBack: len(made.Findings) == 0, Findings: append([]string{}, made.Findings...)}
-}
-
-// node is one row of the param nodes.
-type node struct {
-	ID      string `json:"id"`
-	Name    string `json:"name"`
-	API     string `json:"api"`
-	Version string `json:"version"`
-	Image   string `json:"image"`
-	Step    string `json:"step"`
-	Since   string `json:"since"`
-	Reason  string `json:"reason"`
-	Attempt int    `json:"attempt"`
-	Service string `json:"service,omitempty"` // the service that Version and Image refer to
-
-	DebVersion string          `json:"deb-version,omitempty"`
-	Host       *model.HostWork `json:"host,omitempty"` // in a patch or a reboot
-	First      bool            `json:"first,omitempty"`
-	Waits      string          `json:"waits,omitempty"`
-	Overdue    bool            `json:"overdue,omitempty"`
-	Claimed    string          `json:"claimed,omitempty"` // start of its last turn
-	Settled    string          `json:"settled,omitempty"`
-
-	Steps  []StepTime `json:"steps"`            // of this run
-	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed in this run
-}
-
-// scheduled is the param "scheduled".
-type scheduled struct {
-	At      string      `json:"at,omitempty"` // RFC 3339; absent means as soon as the window opens
-	By      string      `json:"by"`
-	Options PastOptions `json:"options"`
-}
-
-// StepTime is the period that a member spent in one step.
-type StepTime struct {
-	Step  string `json:"step"`
-	Began string `json:"began"`           // RFC 3339
-	Ended string `json:"ended,omitempty"` // absent for the current step
-	Took  string `json:"took,omitempty"`
+	return &runview.Proof{Node: p.Members[made.Member].Name, At: made.At, WayBack: len(made.Findings) == 0,
+		Findings: append([]string{}, made.Findings...)}
 }
 
 // stepsOf returns each member's steps in the last run of an upgrade, by name.
@@ -189,14 +161,6 @@ func lastRun(up *model.Upgrade, kind transcript.Kind) []transcript.Line {
 	})
 }
 
-// HandOver is a leadership transfer during an upgrade. From and To are member names.
-type HandOver struct {
-	From string `json:"from"`
-	To   string `json:"to"`
-	At   string `json:"at"` // RFC 3339; when the transfer ended
-	Took string `json:"took"`
-}
-
 // handOversOf returns the leadership transfers of the last run.
 func handOversOf(up *model.Upgrade) (all []HandOver) {
 	for _, l := range lastRun(up, transcript.KindHandOver) {
@@ -205,19 +169,35 @@ func handOversOf(up *model.Upgrade) (all []HandOver) {
 	return all
 }
 
-func nodes(p ledger.Picture) []node {
+func nodes(p ledger.Picture) []runview.Node {
 	up := pass.Shown(p.Upgrade)
-	all, impacts, steps := []node{}, impactsOf(up), stepsOf(up)
+	impacts := impactsOf(up)
+	steps := stepsOf(up)
+	all := []runview.Node{}
 	for _, row := range up.Members {
 		m := p.Shown()[row.ID]
-		u, row := kind.UnitOf(up, row, m), currentRow(p, row)
-		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image, Host: row.Host,
-			First: slices.Contains(up.Options.First, row.ID), Waits: row.Waits, Overdue: overdue(up, row),
-			Claimed: row.Claimed, Settled: row.Settled,
-			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
+		unit := kind.UnitOf(up, row, m)
+		row = currentRow(p, row)
+		all = append(all, runview.Node{
+			ID: row.ID, Name: m.Name, API: m.API, Service: row.Service, First: slices.Contains(up.Options.First, row.ID),
+			Version: unit.Version, DebVersion: unit.DebVersion, Image: unit.Image,
+			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before,
+			Host: row.Host, KeptBack: keptBack(p, row), Waits: row.Waits, Overdue: overdue(up, row), Withdrawn: row.Withdrawn,
+			Claimed: row.Claimed, Settled: row.Settled, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID],
+		})
 	}
-	slices.SortStableFunc(all, func(a, b node) int { return natural.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all, func(a, b runview.Node) int { return natural.Compare(a.Name, b.Name) })
 	return all
+}
+
+// keptBack returns the reasons for the packages that a host has left out.
+func keptBack(p ledger.Picture, row model.Progress) map[string]string {
+	if row.Host == nil {
+		return nil
+	}
+	reasons := maps.Clone(p.LeftOut.KeptBack[row.ID])
+	maps.DeleteFunc(reasons, func(name, _ string) bool { return !slices.Contains(row.Host.LeftOut, name) })
+	return reasons
 }
 
 // Percent returns an upgrade's progress. Finished members make up 90 percent, and verification the rest. A

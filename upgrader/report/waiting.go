@@ -403,21 +403,5 @@ func Obstructed(up *model.Upgrade) string {
 	return up.Wait.Why
 }
 
-// WaitingFor describes an upgrade's current wait to users.
-type WaitingFor struct {
-	What    string   `json:"what"`
-	Since   string   `json:"since"`
-	Until   string   `json:"until,omitempty"`   // RFC 3339; for display only
-	Then    string   `json:"then,omitempty"`    // what happens at that time
-	Timeout bool     `json:"timeout,omitempty"` // true if Until is a timeout, which a normal wait does not reach
-	Why     string   `json:"why,omitempty"`     // the obstacle, which is also appended to What
-	Choices []string `json:"choices"`
-	// Confirming is set while an upgrade of services waits for its final probes, which may still fail it.
-	Confirming bool `json:"confirming,omitempty"`
-}
-
-// ForOperator reports whether the wait can end only through an operator's action.
-func (w *WaitingFor) ForOperator() bool { return !slices.Contains(w.Choices, "wait") }
-
 // StatusHint ends an error about an operation that the upgrade's state does not allow.
 const StatusHint = "see `theseus system upgrade status`"

@@ -127,6 +127,9 @@ func (r *Reader) renderPast(p ledger.Picture, name string) (model.Profile, error
 	}
 	for _, up := range past {
 		if target.Names(name, &up) {
+			if p.LeftOut, err = r.leftOut(&up); err != nil {
+				return model.Profile{}, err
+			}
 			p, err = ledger.Ledger{Records: r.Records}.WithFormer(p, up)
 			return report.PastProfile(p, up), err
 		}
@@ -155,20 +158,27 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 		return model.Profile{}, err
 	}
 	p.NoLeader = noLeader
-	prof := report.Profile(p)
-	prof.Params["actions"] = r.Actions(p)
-	end, err := r.expected(p)
-	if err != nil {
-		return prof, err
+	if p.LeftOut, err = r.leftOut(p.Upgrade); err != nil {
+		return model.Profile{}, err
 	}
-	if end != "" {
-		prof.Params["expected-end"] = end
+	if p.Troubles, err = fsm.Read(r.Records, (*fsm.View).Troubles); err != nil {
+		return model.Profile{}, err
+	}
+	run := report.View(p)
+	run.Actions = append([]report.Action{}, r.Actions(p)...)
+	if run.ExpectedEnd, err = r.expected(p); err != nil {
+		return run.Profile(), err
 	}
 	if len(p.Upgrade.Archive.Migrations) == 0 {
-		return prof, nil
+		return run.Profile(), nil
 	}
-	prof.Params["migration"], err = r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.Upgrade })
-	return prof, err
+	data, err := r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.Upgrade })
+	run.Migration = &data
+	return run.Profile(), err
+}
+
+func (r *Reader) leftOut(up *model.Upgrade) (ledger.LeftOut, error) {
+	return fsm.Read(r.Records, func(v *fsm.View) (ledger.LeftOut, error) { return ledger.ReadLeftOut(v, up) })
 }
 
 // Issues returns the cluster's problems, whether or not an upgrade is staged.

@@ -26,6 +26,9 @@ func failedBy(err error) jsonError {
 	end := exitOf(err)
 	f := jsonError{Type: "CLIENT_ERROR", Kind: end.kind, Exit: end.code, Remedy: append([]string{}, advice(err)...)}
 	_, f.Messages = splitError(err)
+	if explained, is := errors.AsType[Explained](err); is {
+		f.Messages = append(f.Messages, explained.Causes()...)
+	}
 	var answer *model.Error
 	var problem *model.Problem
 	var wrong *usageError

@@ -19,10 +19,13 @@ import (
 // Report prints err. Further messages and the remedies are listed below the first message.
 func Report(w io.Writer, err error) { report(w, math.MaxInt, err) }
 
-// Lengthy is an error whose text is a paragraph. It is printed like the texts of table.Brief.
-type Lengthy interface {
+// Explained is an error whose text is a headline.
+type Explained interface {
 	error
-	Lengthy() bool
+	// Page returns the lines that follow the headline, and take the place of any advice.
+	Page(columns int) string
+	// Causes returns the further messages of the error's JSON form.
+	Causes() []string
 }
 
 func report(w io.Writer, columns int, err error) {
@@ -40,15 +43,16 @@ func report(w io.Writer, columns int, err error) {
 	if !as[Detached](err) {
 		lines[0] = "Error: " + lines[0]
 	}
-	remedies := advice(err)
-	if long, is := errors.AsType[Lengthy](err); is && long.Lengthy() {
-		width := table.PageWidth(columns) - len(indent)
-		lines = table.Wrapped(table.Abridged(strings.Join(lines, " ")), width)
-		remedies = table.Wrapped(strings.Join(remedies, " "), width)
+	explained, hasPage := errors.AsType[Explained](err)
+	if !hasPage {
+		lines = append(lines, advice(err)...)
 	}
 	fmt.Fprintln(w, table.Printable(lines[0]))
-	for _, m := range append(lines[1:], remedies...) {
+	for _, m := range lines[1:] {
 		fmt.Fprintln(w, indent+table.Printable(m))
+	}
+	if hasPage {
+		fmt.Fprint(w, explained.Page(columns))
 	}
 }
 

@@ -83,7 +83,7 @@ func (s *Screen) change(how func()) {
 	s.region.draw(s.scene.picture(time.Now(), columns, rows), columns)
 }
 
-// Close replaces the live display with the full transcript and the members' final state.
+// Close replaces the live display with the full transcript and the members' last state.
 func (s *Screen) Close(to io.Writer) {
 	close(s.quit)
 	s.ended.Wait()
@@ -92,7 +92,7 @@ func (s *Screen) Close(to io.Writer) {
 	for _, line := range s.scene.lines {
 		io.WriteString(to, table.Printable(clock(line))+"\n")
 	}
-	if len(s.scene.upgrade.Nodes) > 0 {
+	if len(s.scene.upgrade.Nodes) > 0 && !s.scene.upgrade.Over() { // the summary of an ended run has its own table
 		for _, line := range s.scene.members(time.Now(), len(s.scene.upgrade.Nodes)) {
 			io.WriteString(to, s.scene.paint(line, columns)+"\n")
 		}

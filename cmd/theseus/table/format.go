@@ -67,11 +67,22 @@ func Formats() []string { return []string{"json", "yaml", "table", "wide", "name
 // padding is the space between two columns.
 const padding = 2
 
+// Render collects a table that needs no response. format is "table" or "wide".
+func Render(out *strings.Builder, format string, columns int, write func(io.Writer)) {
+	w := newSheet(out, format, columns)
+	write(w)
+	_ = w.Flush() // a strings.Builder does not fail
+}
+
+func newSheet(out io.Writer, format string, columns int) *sheet {
+	return &sheet{Writer: tabwriter.NewWriter(out, 0, 0, padding, ' ', 0), wide: format == "wide", columns: columns}
+}
+
 // Write prints raw in one of Formats. Tables wrap prose at the given width.
 func Write(out io.Writer, raw json.RawMessage, format string, columns int, t Rows) error {
 	switch format {
 	case "table", "wide":
-		w := &sheet{Writer: tabwriter.NewWriter(out, 0, 0, padding, ' ', 0), wide: format == "wide", columns: columns}
+		w := newSheet(out, format, columns)
 		return errors.Join(t(w, raw), w.Flush())
 	case "yaml":
 		return writeYAML(out, raw)

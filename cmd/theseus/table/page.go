@@ -126,7 +126,8 @@ func parts(text string, width int) (all []string) {
 	}
 	for i, word := range words {
 		clause = append(clause, word)
-		ends := strings.HasSuffix(word, ";") || strings.HasSuffix(word, ":") && len(clause) > 1 // a name stays with its text
+		endsLead := strings.HasSuffix(word, ":") && len(clause) > 1 // a name stays with its text
+		ends := endsLead || strings.HasSuffix(word, ";") || strings.HasSuffix(word, ".")
 		if i < len(words)-1 && !ends {
 			continue
 		}

@@ -232,7 +232,7 @@ func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
 	if j.last.RolledBack() {
 		return &runs.RolledBackError{Last: j.last}
 	}
-	return runs.ViewOf(j.last).Failure()
+	return runs.Failure(j.app, j.last)
 }
 
 // transient reports whether a member did not answer, or had no leader.

@@ -21,8 +21,8 @@ func TestNextStep_AdviceAfterFailedHop(t *testing.T) {
 		{&model.Error{Code: 503}, "the same command resumes"},
 		{&model.Error{Code: 409}, "is refused until"},
 		{cli.UsageOf("theseus", errors.New("bad option")), "correct the options"},
-		{runs.ViewOf(client.Upgrade{}).Failure(), "--force"},
-		{runs.ViewOf(client.Upgrade{RollBack: model.BackFailed}).Failure(), ""},
+		{&runs.Failed{}, "--force"},
+		{runs.Failure(&cli.App{}, client.Upgrade{RollBack: model.BackFailed, Raw: []byte("{}")}), ""},
 		{model.Problemf(model.Conflict, "paused"), ""},
 	} {
 		if got := nextStep(c.err); !strings.Contains(got, c.want) || c.want == "" && got != "" {

@@ -46,7 +46,7 @@ stage() { build "$@" && theseus system upgrade stage app.zip >/run/said 2>&1 || 
 findings() { theseus system upgrade check -o table "$@" && echo 'exit 0' || echo "exit $?"; }
 begin() { : >/run/starts; theseus system upgrade start --probation 0s --soak 0s "$@" >/dev/null; }
 status() { theseus system upgrade status -o table; }
-outcome() { await 'status | grep -Eq "^(status +failed|completed +yes)"' && status; }
+outcome() { await 'status | grep -Eq "^status +(failed|finished, completed)"' && status; }
 soaking() { begin --soak 1h && await 'status | grep -q "^status *finished"'; }
 healthy() { await 'theseus service list -o json | grep -q "\"Healthy\": *true"'; }
 runs_current() { readlink "/proc/$(systemctl show app -p MainPID --value)/exe" | grep -q "/$(readlink /usr/lib/theseus-services/app/current)/" && echo 'runs the current tree'; }

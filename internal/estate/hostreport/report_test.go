@@ -225,7 +225,7 @@ func TestReport_PhasedUpdate(t *testing.T) {
 		if got := stateOf(nil, func(s *Source) { s.Status.Packages = []model.PackageChange{one} }); got != want {
 			t.Errorf("%s: got %s, want %s", reason, got, want)
 		}
-		if got := Open(model.ReportedHost{Pending: []model.DatedUpdate{{PackageChange: one}}}); got != "1 (1 "+reason+")" {
+		if got := Open(model.ReportedHost{Pending: []model.DatedUpdate{{PackageChange: one}}}); got != "1 (1 "+strings.Replace(reason, "held", "left out", 1)+")" {
 			t.Errorf("%s: counted as %s", reason, got)
 		}
 	}

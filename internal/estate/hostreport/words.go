@@ -50,7 +50,7 @@ func Open(h model.ReportedHost) string {
 		parts = append(parts, fmt.Sprint(security, " security"))
 	}
 	if held > 0 {
-		parts = append(parts, fmt.Sprint(held, " held"))
+		parts = append(parts, fmt.Sprint(held, " left out"))
 	}
 	if phased > 0 {
 		parts = append(parts, fmt.Sprint(phased, " phased"))

@@ -186,7 +186,7 @@ func (h FirstHost) explainMissing(u update.Update) testimony {
 	case i < 0:
 		return testimony{standing: differs, why: h.Name + " has another version", unlisted: true}
 	case h.Offers[i].Held() != "":
-		return testimony{standing: differs, why: h.Name + " leaves it out (" + h.Offers[i].Held() + ")"}
+		return testimony{standing: differs, why: update.KeptBack(h.Name, h.Offers[i].Held())}
 	}
 	return testimony{standing: awaited, why: h.Name + " has yet to install it"}
 }

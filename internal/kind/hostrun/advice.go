@@ -4,38 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
-
-func (k answers) Failed(up *model.Upgrade, subject, because, why string) string {
-	text := k.Basic.Failed(up, subject, because, why)
-	if Undone(up) {
-		text = subject + " has halted, and its failed turn was undone" + because
-		if slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Step == model.StepDone }) {
-			text += "; the hosts before it keep their updates"
-		}
-	}
-	if names := withheldNames(up); names != "" {
-		text += "; withheld: " + names
-	}
-	if foundCulprit(up) {
-		text += "; that is the bad update, so the other suspects are no longer withheld"
-	}
-	if up.ScheduledTry > 0 && Retriable(up) {
-		text += "; no host had a turn, and the schedule tries again while its window is open"
-	} else if up.ScheduledTry > 0 && !dispatch.Halted(up) && slices.ContainsFunc(up.Members, hadNoTurn) {
-		text += "; the schedule patches the remaining hosts in a later run"
-	}
-	return text + "; see `" + why + "`"
-}
-
-func hadNoTurn(row model.Progress) bool {
-	return row.Step == model.StepWaiting || dispatch.LeftBehind(row)
-}
 
 func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (first []string, start string) {
 	first = undoChoices(up, members)
@@ -43,15 +16,13 @@ func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (fir
 		first = append(first, repairChoice(up, names))
 	}
 	_, start = k.Basic.Advice(up, members)
-	if names := withheldNames(up); names != "" {
-		start = "install the other updates, without " + names
+	if len(withheldVersions(up)) > 0 {
+		start = "install the other updates, without the suspects"
 	}
 	return first, start
 }
 
-// withheldNames names the versions that the failures in a run have withheld.
-func withheldNames(up *model.Upgrade) string { return natural.List(withheldVersions(up), Few) }
-
+// withheldVersions names the versions that the failures in a run have withheld.
 func withheldVersions(up *model.Upgrade) (names []string) {
 	for _, row := range up.Members {
 		if row.Step != model.StepFailed || row.Host == nil {

@@ -22,20 +22,19 @@ func TestUndoChoices_FailedInBake(t *testing.T) {
 
 // After an urgent fix, `host undo` would take that fix back.
 func TestStaleRemedy_AfterRunUndo(t *testing.T) {
-	staged := model.Options{More: map[string]string{model.OptionFirst: "n1"}}
-	if got := staleRemedy(model.HostRun{Patch: true}, staged); got != "a reboot ends that" {
+	if got := StaleRemedy(model.HostRun{Patch: true}, true); got != "a reboot ends that" {
 		t.Errorf("after a patch with first hosts: %s", got)
 	}
-	if got := staleRemedy(model.HostRun{Patch: true, Undo: true, UndoOf: "u"}, model.Options{}); got != "a reboot ends that" {
+	if got := StaleRemedy(model.HostRun{Patch: true, Undo: true, UndoOf: "u"}, false); got != "a reboot ends that" {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestWithheldNames_OnlySuspects(t *testing.T) {
+func TestWithheldVersions_OnlySuspects(t *testing.T) {
 	work := &model.HostWork{Packages: []model.PackageChange{{Name: "kv", From: "1", To: "2"}}}
 	up := &model.Upgrade{Members: []model.Progress{{Step: model.StepFailed, Host: work}},
 		Withheld: []model.PackageVersion{{Package: "by-hand"}, {Package: "kv", Version: "2", Source: "kv"}}}
-	if got := withheldNames(up); got != "kv=2" {
+	if got := withheldVersions(up); !slices.Equal(got, []string{"kv=2"}) {
 		t.Errorf("got %q", got)
 	}
 }

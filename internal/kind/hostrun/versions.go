@@ -65,14 +65,14 @@ func UntriedText(versions []string, limit int) string {
 	if len(versions) == 0 {
 		return ""
 	}
-	return "no first host tries these versions in this run, so they need an earlier proof, or wait as untried: " + natural.List(versions, limit)
+	return "no first host tries these versions in this run, so they may have to wait: " + natural.List(versions, limit)
 }
 
 // NotAdmitted names a few updates that a host has left out, with their reasons.
 func NotAdmitted(updates []model.JudgedUpdate) string {
 	var all []string
 	for _, u := range updates {
-		all = append(all, u.Source+" "+u.Version+" ("+string(u.State)+": "+u.Why+")")
+		all = append(all, u.Source+" "+u.Version+" ("+cmp.Or(u.Why, string(u.State))+")")
 	}
 	return natural.List(all, Few)
 }

@@ -103,13 +103,13 @@ func result(run model.HostRun, o model.Options, w model.HostWork) string {
 	}
 	isWithheld := func(u model.JudgedUpdate) bool { return u.State == model.UpdateWithheld }
 	if others := slices.DeleteFunc(slices.Clone(w.NotAdmitted), isWithheld); len(others) > 0 {
-		parts = append(parts, "not admitted: "+NotAdmitted(others))
+		parts = append(parts, "not installed: "+NotAdmitted(others))
 	}
 	if w.NeedsReboot != "" {
 		parts = append(parts, w.NeedsReboot)
 	}
 	if len(w.Stale) > 0 {
-		parts = append(parts, "old code still runs in "+natural.List(w.Stale, 5)+" ("+staleRemedy(run, o)+")")
+		parts = append(parts, "old code still runs in "+natural.List(w.Stale, 5)+" ("+StaleRemedy(run, o.Beside() || len(o.Exclude) > 0)+")")
 	}
 	if len(w.Warnings) > 0 {
 		parts = append(parts, "warning: "+natural.List(w.Warnings, 3))
@@ -117,10 +117,11 @@ func result(run model.HostRun, o model.Options, w model.HostWork) string {
 	return strings.Join(parts, ", ")
 }
 
-// staleRemedy names a command only if that would change no other packages and no other hosts than the run has.
-func staleRemedy(run model.HostRun, o model.Options) string {
+// StaleRemedy says how to end old code. It names a command only if that would change no other packages and no other hosts
+// than the run has. selects reports whether the run's options leave hosts out.
+func StaleRemedy(run model.HostRun, selects bool) string {
 	someUpdates := run.UndoOf != "" || len(run.Packages) > 0 || run.Security || run.Offline
-	someHosts := o.Beside() || len(run.Only)+len(o.Exclude) > 0
+	someHosts := selects || len(run.Only) > 0
 	switch {
 	case run.RestartOthers, run.Scheduled != nil, someUpdates, someHosts:
 		return "a reboot ends that"
@@ -167,13 +168,6 @@ func (k answers) Turn(up *model.Upgrade, row model.Progress, host string) string
 		return host + ", which " + k.Step(up, row, spec.Unit{})
 	}
 	return k.Basic.Turn(up, row, host)
-}
-
-func (answers) AddToProfile(up *model.Upgrade, profile *model.Profile) {
-	profile.Params["hosts"] = up.Archive.Hosts
-	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
-		profile.Params["superseded"] = up.Bake.Superseded
-	}
 }
 
 func (answers) AddToReceipt(up *model.Upgrade, r *model.Receipt) {

@@ -26,7 +26,7 @@ var Kind = spec.Kind{
 			Rollback: ChooseRollback,
 			Complete: "theseus system upgrade complete: the cluster version moves, and it cannot be rolled back any more",
 			Stop:     "theseus system upgrade unstage: stop after the current step; every member stays on the version that it runs",
-			Discard:  "theseus system upgrade unstage, then stage another build",
+			Discard:  "theseus system upgrade unstage: delete this package, so that another can be staged",
 		},
 	},
 }

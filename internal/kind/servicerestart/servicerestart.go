@@ -50,8 +50,4 @@ func (answers) Finished(up *model.Upgrade, _ map[string]model.Member, but []stri
 	return up.Archive.Service + " was restarted on " + spec.EveryHost(but)
 }
 
-func (answers) AddToProfile(_ *model.Upgrade, profile *model.Profile) {
-	profile.Params["restart"] = true
-}
-
 func (answers) AddToReceipt(_ *model.Upgrade, r *model.Receipt) { r.Restart = true }

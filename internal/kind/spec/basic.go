@@ -50,7 +50,6 @@ func (Basic) Checked(*model.Upgrade, map[string]model.Member) string { return ""
 func (Basic) Repeats(*model.Upgrade) bool                            { return false }
 func (Basic) Attention(*model.Upgrade) Attention                     { return Attention{} }
 func (Basic) ApprovedBy(*model.Upgrade, model.Act) bool              { return false }
-func (Basic) AddToProfile(*model.Upgrade, *model.Profile)            {}
 func (Basic) AddToReceipt(*model.Upgrade, *model.Receipt)            {}
 
 func (b Basic) Start(a model.Archive) string {
@@ -95,10 +94,6 @@ func (b Basic) Finished(up *model.Upgrade, _ map[string]model.Member, but []stri
 
 func (Basic) Reverted(_ model.Progress, host, from, to string) string {
 	return host + " was reverted from " + from + " to " + to
-}
-
-func (Basic) Failed(_ *model.Upgrade, subject, because, _ string) string {
-	return subject + " has failed" + because
 }
 
 func (Basic) Advice(*model.Upgrade, map[string]model.Member) (first []string, start string) {

@@ -36,8 +36,6 @@ type Words interface {
 	Completed(a model.Archive, cluster string) string
 	// Reverted returns the message for a unit that went back from one version to another.
 	Reverted(row model.Progress, host, from, to string) string
-	// Failed returns the notification of a failed run. because is a suffix with the cause, and why the command that explains it.
-	Failed(up *model.Upgrade, subject, because, why string) string
 	// Repeats reports whether a run has only repeated a known failure. It then gets no notification, receipt or history.
 	Repeats(up *model.Upgrade) bool
 	// Attention says how much of a run concerns its operator.
@@ -45,8 +43,7 @@ type Words interface {
 	// Advice returns the choices after a failure that come before another start, and the effect of that start.
 	Advice(up *model.Upgrade, members map[string]model.Member) (first []string, start string)
 
-	// AddToProfile and AddToReceipt add the kind's own fields to the tracking profile and to a receipt.
-	AddToProfile(up *model.Upgrade, profile *model.Profile)
+	// AddToReceipt adds the kind's own fields to a receipt.
 	AddToReceipt(up *model.Upgrade, r *model.Receipt)
 	// ApprovedBy reports whether an earlier audit entry is the standing order that has started a run.
 	ApprovedBy(up *model.Upgrade, act model.Act) bool

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -150,13 +151,14 @@ func (l *updateList) wasSecurity(u update.Update, ids []string) (bool, error) {
 func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 	planned map[*model.Upgrade][]update.Update) model.PendingUpdate {
 	shown := func(v proof.Verdict) model.PendingUpdate {
+		if v.State == model.UpdateWithheld {
+			v.Why = cmp.Or(withheldReason(l.Withheld, o.Update), v.Why)
+		}
 		return model.PendingUpdate{JudgedUpdate: v.Shown(o.Update), Security: isSecurity(o.Update), Platform: string(platform),
 			Installed: v.Installed, WaitsFor: v.Hosts, FirstSeen: o.Seen}
 	}
-	if why := o.Held(); why == system.LeftOutPhased {
-		return shown(proof.Verdict{State: model.UpdateHeld, Why: "it is phased, and arrives by itself"})
-	} else if why != "" {
-		return shown(proof.Verdict{State: model.UpdateHeld, Why: "the host leaves it out (" + why + ")"})
+	if why := o.Held(); why != "" {
+		return shown(proof.Verdict{State: model.UpdateHeld, Why: update.KeptBack("the host", why)})
 	}
 	var away string
 	if l.troubles.DownSince(id) != "" {
@@ -190,6 +192,20 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 	v := proof.Rule{Withheld: withheld.Versions(l.Withheld)}.Judge(platform, o)
 	v.Why = cmp.Or(v.Why, "no run or schedule installs it")
 	return shown(v)
+}
+
+// withheldReason returns the reason of the entry that withholds an update, or "" if only its run still does.
+func withheldReason(entries []model.Withheld, u update.Update) string {
+	sources := map[string]string{}
+	for _, one := range u.Binaries {
+		sources[system.BareName(one.Name)] = u.Source
+	}
+	for _, entry := range entries {
+		if len(update.Withheld(u.Binaries, []model.PackageVersion{entry.PackageVersion}, sources)) > 0 {
+			return runview.WithheldReason(entry)
+		}
+	}
+	return ""
 }
 
 func (l *updateList) add(name string, u model.PendingUpdate) {

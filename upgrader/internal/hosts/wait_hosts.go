@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -133,13 +134,17 @@ func (f facts) securityWaits(h coveredHost, s scheduleFacts) (all []wait) {
 		if justWithheld || justAllowed || withheld.Check(version) != nil { // the host will report anew, or no command can name it
 			continue
 		}
-		keys[u.LeftOut] = cmp.Or(keys[u.LeftOut], u.LeftOut+"/"+u.Package)
-		w := f.newWait(cmp.Or(securityCauses[u.LeftOut], "security-left-out"), "overdue/"+keys[u.LeftOut], "", u.Since, u.LeftOut, h.id)
+		reason := u.LeftOut
+		if entry != nil {
+			reason += "/" + entry.Reason
+		}
+		keys[reason] = cmp.Or(keys[reason], u.LeftOut+"/"+u.Package)
+		w := f.newWait(cmp.Or(securityCauses[u.LeftOut], "security-left-out"), "overdue/"+keys[reason], "", u.Since, u.LeftOut, h.id)
 		w.names, w.version = []string{version.Package}, version.String()
 		w.schedules = []scheduleFacts{s}
 		if entry != nil {
 			w.Cause = "security-withheld"
-			w.Why, w.version = entry.Reason, entry.String()
+			w.Why, w.version = runview.CauseOf(entry.Reason), entry.String()
 		} else if u.LeftOut == "" && len(paused) > 0 {
 			w.Cause, w.Run = "security-paused", paused[0].ID
 		}

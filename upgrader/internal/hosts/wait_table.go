@@ -107,7 +107,7 @@ func waitTable() []waitRow {
 			choices: or("if the fault had another cause", "theseus host allow --run ID",
 				or("if this version is bad", "theseus host withhold VERSION --reason suspect")...)},
 		{cause: "unproven", find: unprovenUpdates, after: afterCycles(1), command: "theseus host updates NAME",
-			text: "HOSTS has kept the update of NAMES from being proven for a whole cycle (WHY): let it run that version",
+			text: "the update of NAMES has waited a whole cycle, because it has not run on HOSTS (WHY): let that host run it",
 			choices: or("if it differs on purpose", "theseus host schedule SCHEDULE OPTIONS",
 				or("if no host is to get it", "theseus host withhold VERSION --reason unproven")...)},
 		{cause: "security-unavailable", find: unavailableFixes, after: afterCycles(1), command: "theseus host updates NAME",

@@ -139,7 +139,7 @@ func describeUpdates(h model.Host) string {
 		}
 	}
 	if held := len(h.Packages) - h.Updates - phased; held > 0 {
-		text += fmt.Sprintf(", %d held", held)
+		text += fmt.Sprintf(", %d left out", held)
 	}
 	if h.HeldSecurityUpdates > 0 {
 		text += fmt.Sprintf(" (%d security)", h.HeldSecurityUpdates)

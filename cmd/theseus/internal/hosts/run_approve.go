@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -84,7 +85,7 @@ const idsInRow = 3
 func writeApprovalList(w io.Writer, list model.ApprovalList) {
 	var rows [][]string
 	for _, u := range list.Updates {
-		rows = append(rows, []string{u.Source, oldVersions(u), u.Version, cmp.Or(string(u.Bake), unknown), superseded(u), fixes(u),
+		rows = append(rows, []string{u.Source, oldVersions(u), u.Version, bakeState(u), superseded(u), fixes(u),
 			restarts(u), approvalState(u), strings.Join(u.Hosts, ", ")})
 	}
 	table.Grid(w, []string{"SOURCE", "FROM", "TO", "BAKE", "SUPERSEDED", "CVES", "RESTARTS", "STATE", "HOSTS"}, rows)
@@ -96,7 +97,7 @@ func writeApprovalList(w io.Writer, list model.ApprovalList) {
 	}
 	for _, u := range list.Updates {
 		if u.Bake != model.Baked && u.State != model.UpdateUnapproved && u.Why != "" {
-			writeWhole(w, string(u.State), u.Source+" "+u.Version+": "+u.Why)
+			writeWhole(w, runview.UpdateWord(u.JudgedUpdate), u.Source+" "+u.Version+": "+runview.UpdateReason(u.JudgedUpdate))
 		}
 	}
 	writeWhole(w, "reboots", strings.Join(list.Reboots, ", "))
@@ -164,9 +165,22 @@ func partlyKnown(items []string, whole bool, none string) string {
 	return text + ", more unknown"
 }
 
-func approvalState(u model.ApprovalUpdate) string {
-	if u.ApprovedBy != "" {
-		return string(u.State) + ", approved by " + u.ApprovedBy
+func bakeState(u model.ApprovalUpdate) string {
+	switch u.Bake {
+	case model.BakeUntried:
+		return "never ran"
+	case model.BakeUnproven:
+		return "not passed"
 	}
-	return string(u.State)
+	return cmp.Or(string(u.Bake), unknown)
+}
+
+func approvalState(u model.ApprovalUpdate) string {
+	switch {
+	case u.ApprovedBy != "":
+		return "approved by " + u.ApprovedBy
+	case u.State == model.UpdateUnapproved:
+		return "to approve"
+	}
+	return runview.UpdateWord(u.JudgedUpdate)
 }

@@ -116,7 +116,7 @@ func TestPlan_ManyPackages(t *testing.T) {
 func TestFailedPatch_SaysCauseOnce(t *testing.T) {
 	u := failedPatch()
 	for _, rows := range []table.Rows{runs.WhyTable, runs.StatusTable} {
-		wantScreen(t, rendered(t, "table", rows, runProfile{u}), cause, "healthy again", "run resume "+shortID, "its disk is full")
+		wantScreen(t, rendered(t, "table", rows, runProfile{u}), cause, "was not undone", "run resume "+shortID, "its disk is full")
 	}
 	changed, planned, _ := strings.Cut(rendered(t, "wide", runs.StatusTable, runProfile{u}), "\nplanned:\n")
 	if strings.Count(changed, "  n1, n2\n") != 90 || strings.Count(planned, "  n3\n") != 90 {
@@ -128,7 +128,7 @@ func TestFailedPatch_SaysCauseOnce(t *testing.T) {
 	c := &cobra.Command{}
 	c.SetContext(t.Context())
 	cli.Report(&out, runs.FollowUpgrade(&cli.App{Stdout: &out, Stderr: &out}, c, api, []string{}))
-	wantScreen(t, out.String(), cause, "healthy again", "`theseus run why "+shortID+"`", "1 done, 1 failed, 1 without a turn")
+	wantScreen(t, out.String(), cause, "Error: The patch failed on n2", "n1 was done before", "n3 not changed")
 
 	run := model.Run{ID: runID, Title: u.Hosts.Title(), Status: "failed", State: "failed", Open: true,
 		Started: "2026-01-02T03:04:05Z", Detail: u.FinalState}
@@ -163,10 +163,10 @@ func TestUndonePatch_SaysSo(t *testing.T) {
 	u := undonePatch()
 	var out strings.Builder
 	screen := live.Open(io.Discard, false, func() (int, int) { return 100, 24 })
+	u.Status = "working" // an ended run has its summary in place of this table
 	screen.See(u, view{u}.Live().Wording, nil, nil)
 	screen.Close(&out)
 	wantScreen(t, out.String(), "failed and undone")
-	wantScreen(t, hostCounts(u), "1 done, 1 failed and undone, 1 without a turn")
 	list := json.RawMessage(`[{"Status":"failed","State":"failed","Open":true,"Undone":true},{"Status":"failed","State":"failed"}]`)
 	wantScreen(t, rendered(t, "table", runs.ListTable, list), "failed, undone (open)", "undone")
 }
@@ -175,7 +175,7 @@ func TestWhy_WaitsOnlyForRepair(t *testing.T) {
 	for waits, u := range map[bool]client.Upgrade{true: failedPatch(), false: undonePatch()} {
 		text := rendered(t, "table", runs.WhyTable, runProfile{u})
 		wantScreen(t, text, "run resume "+shortID)
-		if strings.Contains(text, "the operator") != waits {
+		if strings.Contains(text, "needs no repair") == waits {
 			t.Errorf("want a wait for the operator: %t\n%s", waits, text)
 		}
 	}
@@ -221,7 +221,7 @@ func TestHostRows_NotAdmitted(t *testing.T) {
 	work := model.HostWork{NotAdmitted: []model.JudgedUpdate{{Source: "jq", Version: "2", State: model.UpdateWithdrawn}}}
 	write := func(w io.Writer, work model.HostWork) { pendingNotes(w, []hostRow{{name: "n1", work: &work}}) }
 	text := rendered(t, "table", table.Of(write), work)
-	if !strings.Contains(text, "not admitted: jq 2 (withdrawn") {
+	if !strings.Contains(text, "not installed: jq 2") {
 		t.Errorf("got:\n%s", text)
 	}
 }

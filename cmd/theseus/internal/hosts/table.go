@@ -21,12 +21,25 @@ type hostRow struct {
 	work               *model.HostWork // nil until the host has run its checks
 }
 
-// hostRows writes a row for each host of a run, and the package changes of the hosts that have had their turn.
-// Kernels and boot IDs are shown if boots is true, and otherwise only with -o wide. Nothing in said is repeated.
+// hostRows writes the hosts of a past run, their package changes and their notes. Nothing in said is repeated.
 func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said string) {
-	var cells [][]string
-	var checked, changed, planned []hostRow
 	slices.SortStableFunc(rows, func(a, b hostRow) int { return natural.Compare(a.name, b.name) })
+	hostTable(w, order, rows, boots)
+	table.Row(w, "")
+	hostChanges(w, order, rows)
+	hostNotes(w, "reason", rows, func(h hostRow) []string {
+		if h.step != string(model.StepFailed) && h.step != string(model.StepWaiting) {
+			return nil
+		}
+		return unsaid(said, h.reason)
+	})
+	pendingNotes(w, slices.DeleteFunc(slices.Clone(rows), func(row hostRow) bool { return row.work == nil }))
+	undoNotes(w, changedHosts(rows), said)
+}
+
+// hostTable writes a row for each host. Kernels and boot IDs are shown if boots is true, and otherwise only with -o wide.
+func hostTable(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
+	var cells [][]string
 	for _, row := range rows {
 		if row.work == nil {
 			cells = append(cells, []string{row.name, row.step, "", "", ""})
@@ -37,32 +50,32 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said
 			shown.Reboot = false
 		}
 		work, before, after := hostrun.Describe(shown), row.work.Before, cmp.Or(row.work.After, row.work.Before)
-		if row.work.After != (model.Boot{}) {
-			changed = append(changed, row)
-		} else if !row.work.Empty() {
+		if row.planned() {
 			work = "planned: " + work
-			planned = append(planned, row)
 		}
 		work += map[model.UndoResult]string{model.Undone: "; undone", model.UndoFailed: "; undo failed"}[hostrun.UndoResult(row.work)]
 		step := kind.StepWord(row.step, row.work)
 		cells = append(cells, []string{row.name, step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID)})
-		checked = append(checked, row)
 	}
 	table.Grid(w, []string{"HOST", "STEP", "WORK", table.WideUnless(boots, "KERNEL"), table.WideUnless(boots, "BOOT ID")}, cells)
-	table.Row(w, "")
-	packageChanges(w, order, changed)
+}
+
+func (h hostRow) changed() bool { return h.work != nil && h.work.After != (model.Boot{}) }
+func (h hostRow) planned() bool { return h.work != nil && !h.changed() && !h.work.Empty() }
+
+// changedHosts returns the hosts that have had their turns.
+func changedHosts(rows []hostRow) []hostRow {
+	return slices.DeleteFunc(slices.Clone(rows), func(row hostRow) bool { return !row.changed() })
+}
+
+// hostChanges writes the package changes of the hosts that have had their turns, and with -o wide those that are planned.
+func hostChanges(w io.Writer, order model.HostRun, rows []hostRow) {
+	packageChanges(w, order, changedHosts(rows))
+	planned := slices.DeleteFunc(slices.Clone(rows), func(row hostRow) bool { return !row.planned() })
 	if order.Patch && len(planned) > 0 && table.Wide(w) {
 		table.Row(w, "planned:")
 		packageChanges(w, order, planned)
 	}
-	hostNotes(w, "reason", rows, func(h hostRow) []string {
-		if h.step != string(model.StepFailed) && h.step != string(model.StepWaiting) {
-			return nil
-		}
-		return unsaid(said, h.reason)
-	})
-	pendingNotes(w, checked)
-	undoNotes(w, changed, said)
 }
 
 // unsaid returns the texts that are no part of said.
@@ -103,7 +116,7 @@ func pendingNotes(w io.Writer, hosts []hostRow) {
 			notes = append(notes, "left out: "+table.List(w, h.work.LeftOut, namesShown))
 		}
 		if len(h.work.NotAdmitted) > 0 {
-			notes = append(notes, "not admitted: "+hostrun.NotAdmitted(h.work.NotAdmitted))
+			notes = append(notes, "not installed: "+hostrun.NotAdmitted(h.work.NotAdmitted))
 		}
 		if len(h.work.Stale) > 0 {
 			notes = append(notes, "old code stays in "+table.List(w, h.work.Stale, hostrun.Few))

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -21,7 +22,7 @@ import (
 func updatesCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("updates [PACKAGE]", "Show where each pending update is, what it waits for, and when it arrives", 0, 1, nil)
 	c.Long = c.Short + `.
-An update is a source package in one version. Those in the same state share an entry, which names
+An update is a source package in one version. Those that wait for the same reason share an entry, which names
 a few of them. With PACKAGE, a binary or a source, or with -o wide, each has an entry of its own.`
 	c.RunE = func(c *cobra.Command, args []string) error {
 		var name string
@@ -102,15 +103,13 @@ func writeUpdates(w io.Writer, all model.HostUpdates, apart bool) {
 		if apart {
 			lines = append(lines, "binaries for "+g.Platform+": "+strings.Join(g.Packages, ", "))
 		}
-		if g.Why != "" {
-			lines = append(lines, g.Why)
-		}
+		lines = append(lines, runview.UpdateReason(g.JudgedUpdate))
 		if g.Arrives != "" && g.Run != "" {
 			lines = append(lines, "arrives with run "+target.Short(g.Run)+", at "+g.Arrives+" or later")
 		} else if g.Arrives != "" {
 			lines = append(lines, "arrives at "+g.Arrives+" or later")
 		}
-		table.Said(w, string(g.State), lines...)
+		table.Said(w, runview.UpdateWord(g.JudgedUpdate), lines...)
 	}
 	if !apart && len(all.Updates) > 1 {
 		table.Said(w, "details", "`theseus host updates PACKAGE`, or -o wide")

@@ -1,10 +1,7 @@
 package hosts
 
 import (
-	"cmp"
-	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -15,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -31,8 +29,26 @@ func init() {
 type view struct{ run client.Upgrade }
 
 func (v view) Traits() runs.Traits {
-	settled := v.run.Status == "failed" && v.undone() && !v.inTurn()
-	return runs.Traits{Noun: v.run.Hosts.Noun(), Title: v.run.Hosts.Title(), Settled: settled}
+	return runs.Traits{Noun: v.run.Hosts.Noun(), Title: v.run.Hosts.Title()}
+}
+
+func (view) Title(r runview.Run) string {
+	return strings.Join(append([]string{r.Hosts.Title()}, orderFlags(*r.Hosts)...), " ")
+}
+
+func (v view) WayBack() runs.WayBack {
+	undoFailed := v.undoEnded(model.UndoFailed)
+	return runs.WayBack{
+		Undone: v.undoEnded(model.Undone) && !v.undoEnded("") && !undoFailed,
+		Failed: undoFailed || v.run.RollBack == model.BackFailed,
+	}
+}
+
+// undoEnded reports whether the undo of a failed host has this result.
+func (v view) undoEnded(result model.UndoResult) bool {
+	return slices.ContainsFunc(v.run.Nodes, func(n client.Node) bool {
+		return model.Step(n.Step) == model.StepFailed && hostrun.UndoResult(n.Host) == result
+	})
 }
 
 func (view) WritePast(w io.Writer, p runs.HistoryEntry) {
@@ -51,68 +67,28 @@ func (view) WriteReceipt(w io.Writer, r model.Receipt) {
 	hostRows(w, *r.Hosts, rows, true, r.Final)
 }
 
-func (v view) WriteStatus(w io.Writer) {
-	u := v.run
-	said := hostRunSummary(w, u)
-	table.Row(w, "")
-	var rows []hostRow
-	for _, n := range u.Nodes {
-		rows = append(rows, hostRow{markFirst(n.Name, n.First), n.Step, cmp.Or(n.Waits, n.Reason), n.Host})
+func rowsOf(r runview.Run) (rows []hostRow) {
+	for _, n := range r.Nodes {
+		rows = append(rows, hostRow{name: markFirst(n.Name, n.First), step: n.Step, work: n.Host})
 	}
-	hostRows(w, *u.Hosts, rows, false, said)
+	return rows
 }
 
-func (v view) WriteWhy(w io.Writer) {
-	u := v.run
-	said := hostRunSummary(w, u)
-	if u.Over() {
+func (view) WriteMembers(w io.Writer, r runview.Run) { hostTable(w, *r.Hosts, rowsOf(r), false) }
+
+func (view) WriteChanges(w io.Writer, r runview.Run) {
+	rows := rowsOf(r)
+	hasPackages := func(row hostRow) bool { return row.work != nil && len(row.work.Packages) > 0 }
+	if !slices.ContainsFunc(rows, hasPackages) {
 		return
 	}
-	var held []hostRow
-	for _, n := range u.Nodes {
-		held = append(held, hostRow{name: n.Name, reason: n.Waits})
+	if changed := changedHosts(rows); table.Wide(w) || len(changed) > 0 {
+		table.Row(w, "")
 	}
-	hostNotes(w, "held up", held, func(h hostRow) []string { return unsaid(said, h.reason) })
-	var last []string
-	for _, line := range u.Transcript[max(0, len(u.Transcript)-runs.LinesOfWhy):] {
-		last = append(last, withoutCauses(line, causesOf(u)))
+	hostChanges(w, *r.Hosts, rows)
+	if table.Wide(w) {
+		undoNotes(w, changedHosts(rows), "")
 	}
-	table.Brief(w, "last", last...)
-}
-
-// hostRunSummary writes the state of a run, its cause and the operator's choices. It returns the text of the cause.
-func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
-	table.Page(w)
-	wait := cmp.Or(u.WaitingFor, &client.WaitingFor{})
-	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
-	table.Brief(w, "blocked by", wait.Why)
-	causes := failedTurns(u)
-	if u.Outcome == model.OutcomeFailed {
-		causes = slices.Insert(causes, 0, u.FinalState)
-	} else {
-		table.Brief(w, "ended", u.FinalState)
-	}
-	table.Brief(w, "cause", table.First(w, causes, 1)...)
-	flags := append(orderFlags(*u.Hosts), runs.OptionFlags(u)...)
-	table.Brief(w, "run", u.Hosts.Title()+" "+strings.Join(flags, " "))
-	table.Optional(w, "id", runs.ShownID(w, u.ID))
-	table.Brief(w, "hosts", hostCounts(u))
-	if u.Outcome != model.OutcomeFailed {
-		table.Optional(w, "outcome", runs.Outcome(u.Outcome, u.AskedBy))
-	}
-	table.Optional(w, "expected end", u.ExpectedEnd)
-	if !(view{u}).Traits().Settled {
-		table.Brief(w, "waiting for", runs.Awaited(wait))
-		table.Optional(w, "since", runs.RelativeTime(wait.Since))
-	}
-	if wait.Until != "" {
-		table.Brief(w, "until", runs.RelativeTime(wait.Until)+"; then "+wait.Then)
-	}
-	table.Brief(w, "you can", wait.Choices...)
-	table.Brief(w, "superseded", table.First(w, u.Superseded, runs.NotesShown)...)
-	table.Brief(w, "issue", table.First(w, view{u}.OtherIssues(u.Issues), 2)...)
-	table.Brief(w, "next", u.Staging)
-	return strings.Join(append(causes, u.FinalState, wait.Why), "\n")
 }
 
 // orderFlags returns the flags that a patch, an undo or a reboot has beside the options of every run.
@@ -144,23 +120,6 @@ func stepWord(n client.Node) string {
 	return kind.StepWord(n.Step, n.Host)
 }
 
-// hostCounts says how far a run has come, as in "1 done, 1 failed, 1 waiting".
-func hostCounts(u client.Upgrade) string {
-	hosts := map[string]int{}
-	for _, n := range u.Nodes {
-		if u.Over() && model.Step(n.Step) == model.StepWaiting {
-			hosts["without a turn"]++
-		} else {
-			hosts[stepWord(n)]++
-		}
-	}
-	var counts []string
-	for _, step := range slices.Sorted(maps.Keys(hosts)) {
-		counts = append(counts, fmt.Sprint(hosts[step], " ", step))
-	}
-	return strings.Join(counts, ", ")
-}
-
 // ownReboot returns the row of the host that this command runs on, if the run is going to reboot it.
 func ownReboot(u client.Upgrade) (row client.Node, found bool) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
@@ -186,7 +145,7 @@ func (v view) Live() runs.Live {
 			words.Work[n.Name] = hostrun.Describe(*n.Host)
 		}
 	}
-	now := runs.Live{Wording: words, Cause: strings.Join(failedTurns(u), "; ")}
+	now := runs.Live{Wording: words}
 	if own, found := ownReboot(u); found {
 		now.Note = own.Name + " is this host, so its reboot ends this command; afterwards: " + runs.CommandFor(u, "status") + " --follow"
 		if model.Step(own.Step) != model.StepWaiting {

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -63,6 +64,9 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 	return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
 		table.Row(w, "PACKAGE", "VERSION", "SINCE", "BY", "REASON")
 		for _, one := range all {
+			if !one.ByHand() && !table.Wide(w) {
+				one.Reason = runview.CauseOf(one.Reason)
+			}
 			if one.Run != "" {
 				one.By = "run " + target.Short(one.Run)
 			}

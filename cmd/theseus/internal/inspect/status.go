@@ -22,13 +22,16 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
 // overview is the command's JSON output.
 type overview struct {
-	run client.Upgrade // of which Upgrade is the summary
+	run      client.Upgrade  // of which Upgrade has the main fields
+	summary  runview.Summary // of that run
+	eventful bool            // it has ended, or waits for a typed cause
 
 	Version   string          `json:"version"` // of the cluster
 	Leader    string          `json:"leader"`  // "" if the responding member knows no leader
@@ -141,6 +144,12 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	}
 	o.Staging = up.Staging
 	o.run = up
+	view, err := runview.Decode(up.Raw)
+	if err != nil {
+		return o, err
+	}
+	o.summary = runview.Summarize(view)
+	o.eventful = view.Ended() || len(view.AllCauses()) > 0
 	o.count(peers, up.Nodes)
 	if up.ID != "" { // an older release has only that run
 		all, err := api.Runs(c.Context(), false)
@@ -260,7 +269,9 @@ func (o *overview) print(w io.Writer) {
 	table.Row(w, "led by", cmp.Or(o.Leader, "no member"))
 	if p := o.Patching; p != nil {
 		table.Said(w, "patched", p.Summary)
-		table.Said(w, "next", p.Next)
+		if !o.nextIsRun(*p) {
+			table.Said(w, "next", p.Next)
+		}
 		if len(p.Calls) > 0 || len(o.NeedsOperator) == 0 { // do not say "no" above a call
 			runs.WriteNeeded(w, *p)
 		}
@@ -277,12 +288,9 @@ func (o *overview) print(w io.Writer) {
 	}
 	issues := services.OwnTestFaults(o.Services...)
 	for _, issue := range o.Issues {
-		if !slices.Contains(o.NeedsOperator, issue) {
+		if !slices.Contains(o.NeedsOperator, issue) && !o.summary.Says(issue) {
 			issues = append(issues, issue)
 		}
-	}
-	if o.run.FinalState != "" {
-		issues = runs.ViewOf(o.run).OtherIssues(issues)
 	}
 	table.Said(w, "issue", issues...)
 	table.Row(w, "")
@@ -312,23 +320,36 @@ func (o *overview) printRuns(w io.Writer) {
 		what = t.Title
 	}
 	table.Row(w, noun, fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
-	if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
-		label := "now"
-		if u.Status == "failed" { // the cause may have been repaired since
-			label = "ended"
-		}
-		table.Said(w, label, u.Doing)
-	}
-	if !t.Settled {
-		table.Said(w, "waits for", u.Waits)
-	}
-	table.Said(w, "you can", u.Choices...)
+	o.printSummary(w)
 	for _, r := range o.Runs {
 		if r.ID != o.Upgrade.id {
 			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`",
 				r.Title, r.State, r.Done, len(r.Hosts), target.Short(r.ID)))
 		}
 	}
+}
+
+// printSummary writes the state of the run. A call about it has its cause and its commands already.
+func (o *overview) printSummary(w io.Writer) {
+	s := o.summary
+	if o.eventful { // otherwise it repeats the row above
+		table.Said(w, " ", s.Headline)
+	}
+	if o.Patching != nil && slices.ContainsFunc(o.Patching.Calls, func(call model.OperatorCall) bool { return call.Run == o.run.ID }) {
+		return
+	}
+	table.Said(w, " ", s.Next)
+	for _, e := range s.Evidence {
+		table.Said(w, "cause", e.String())
+	}
+	runs.WriteChoices(w, s.Choices)
+}
+
+// nextIsRun reports whether the next step of patching is the wait of the run, which has its own rows.
+func (o *overview) nextIsRun(p model.Patching) bool {
+	return slices.ContainsFunc(p.Waits, func(w model.PatchWait) bool {
+		return w.Run == o.run.ID && w.Why != "" && strings.Contains(p.Next, w.Why)
+	})
 }
 
 func (o *overview) printMembers(w io.Writer) {

@@ -156,11 +156,11 @@ func runningMigration(r model.MigrationReport) (m model.MigrationProgress) {
 }
 
 // hasMigrationProgress reports whether an upgrade has migration progress to show.
-func hasMigrationProgress(u client.Upgrade) bool {
-	if u.Migration == nil {
+func hasMigrationProgress(m *model.MigrationReport) bool {
+	if m == nil {
 		return false
 	}
-	switch u.Migration.State {
+	switch m.State {
 	case dataRunning, "paused", dataFailed:
 		return true
 	}
@@ -229,13 +229,13 @@ func backgroundAdvice(u client.Upgrade) string {
 	switch u.Migration.State {
 	case "done":
 		if u.OfService() {
-			return "the data is migrated: theseus system upgrade complete completes the upgrade"
+			return "The data is migrated: theseus system upgrade complete completes the upgrade"
 		}
-		return "the data is migrated: theseus system upgrade complete checks that and completes the upgrade"
+		return "The data is migrated: theseus system upgrade complete checks that and completes the upgrade"
 	case dataFailed:
 		return "data: " + u.Migration.What
 	}
-	return fmt.Sprintf("the data migrates in the background, %d %% is done: theseus system upgrade progress --follow; "+
+	return fmt.Sprintf("The data migrates in the background, %d %% is done: theseus system upgrade progress --follow; "+
 		"then theseus system upgrade complete", u.Migration.Percent)
 }
 

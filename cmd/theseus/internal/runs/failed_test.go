@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,13 +12,23 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+func failureOf(t *testing.T, u client.Upgrade) error {
+	t.Helper()
+	raw, err := json.Marshal(struct{ Params client.Upgrade }{u})
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.Raw = raw
+	return Failure(&cli.App{}, u)
+}
+
 func TestExitCode_UpgradeOutcomes(t *testing.T) {
 	failed := func(final string, steps ...model.Step) error {
 		u := client.Upgrade{Status: "failed", FinalState: final}
 		for _, s := range steps {
 			u.Nodes = append(u.Nodes, client.Node{Step: string(s)})
 		}
-		return ViewOf(u).Failure()
+		return failureOf(t, u)
 	}
 	for _, c := range []struct {
 		err  error
@@ -31,8 +42,8 @@ func TestExitCode_UpgradeOutcomes(t *testing.T) {
 		{failed("n2: died three times", model.StepDone, model.StepReverted), 1}, // n1 stays on the new version
 		{failed("n2: died three times", model.StepSkipped, model.StepReverted), 1},
 		{failed("n1: cannot be rolled back to 1.0.0: it does not read the records", model.StepDone, model.StepWaiting), 1},
-		{ViewOf(client.Upgrade{RollBack: "done", Nodes: []client.Node{{Step: "failed"}}}).Failure(), 7},
-		{ViewOf(client.Upgrade{RollBack: "failed", Nodes: []client.Node{{Step: "reverted"}}}).Failure(), 8},
+		{failureOf(t, client.Upgrade{RollBack: "done", Nodes: []client.Node{{Step: "failed"}}}), 7},
+		{failureOf(t, client.Upgrade{RollBack: "failed", Nodes: []client.Node{{Step: "reverted"}}}), 8},
 	} {
 		if got := cli.ExitCode(fmt.Errorf("wrapped: %w", c.err)); got != c.want {
 			t.Errorf("%v: exit code %d, want %d", c.err, got, c.want)

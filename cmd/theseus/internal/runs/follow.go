@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/live"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -101,7 +102,7 @@ func Follow(a *cli.App, c *cobra.Command, api *client.Client, printed []string) 
 // Watch writes the transcript until the upgrade ends or waits for an operator, and returns that state.
 func Watch(a *cli.App, c *cobra.Command, api *client.Client, printed []string) (client.Upgrade, error) {
 	lines := a.Lines()
-	s := &transcriptPrinter{lines: lines, status: a.Stderr, printed: printed}
+	s := &transcriptPrinter{lines: lines, status: a.Stderr, printed: printed, whole: a.Asked() == "wide"}
 	if a.OutTerminal && a.ErrTerminal {
 		s.screen = live.Open(a.Stderr, a.Colour(), a.Size)
 	}
@@ -145,47 +146,6 @@ func EarlierTranscript(u client.Upgrade) []string {
 		return nil
 	}
 	return u.Transcript
-}
-
-// ReportEnd reports how a followed upgrade ended, or why it has not.
-func ReportEnd(a *cli.App, last client.Upgrade) error {
-	pastPoint := last.Point != nil && last.Point.Passed != ""
-	noRollback := pastPoint || !ViewOf(last).Traits().Upgrade
-	switch {
-	case last.RolledBack():
-		return a.Tell(nil, "%s, asked by %s", last.FinalState, last.AskedBy)
-	case last.Status == "failed":
-		return ViewOf(last).Failure()
-	case waitsForRetry(last):
-		return &migrationFailed{*last.Migration}
-	case !last.Over() && noRollback:
-		return a.Tell(nil, "paused by %s: check the cluster, then %s", last.Paused.By, CommandFor(last, "resume"))
-	case !last.Over():
-		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume, or rollback", last.Paused.By)
-	}
-	a.Tell(nil, "%s: %s", last.Status, last.FinalState)
-	if next := backgroundAdvice(last); next != "" {
-		return a.Tell(nil, "%s", next)
-	}
-	if !last.Completed && last.WaitingFor != nil {
-		tellNextSteps(a, last.WaitingFor)
-	}
-	return nil
-}
-
-// tellNextSteps prints what the completion of a finished run waits for, and the operator's choices. It uses the
-// labels of the live screen.
-func tellNextSteps(a *cli.App, w *client.WaitingFor) {
-	row := func(label, text string) { a.Tell(nil, "  %-9s  %s", label, text) }
-	row("waits for", w.What)
-	if w.Until != "" {
-		row("until", w.Until+"; then "+w.Then)
-	}
-	label := "you can"
-	for _, choice := range w.Choices {
-		row(label, choice)
-		label = ""
-	}
 }
 
 // followError is the error for losing track of an upgrade, which may still be running.
@@ -233,39 +193,12 @@ func (e *RolledBackError) WentBack() bool { return true }
 // Stuck reports that the rollback needs no operator.
 func (e *RolledBackError) Stuck() bool { return false }
 
-// Failed is the error for a failed run.
-type Failed struct {
-	Text, Remedy string
-	Undone       bool // no member keeps the change that has failed
-	UndoFailed   bool
-	Long         bool // Text may need to be abridged
-}
-
-// NewFailed returns the error for u as far as it is the same for all kinds.
-func NewFailed(u client.Upgrade) *Failed {
-	return &Failed{Text: titleOf(u) + " failed: " + u.FinalState,
-		Remedy: "`" + CommandFor(u, "why") + "` shows what you can do", UndoFailed: u.RollBack == model.BackFailed}
-}
-
-func (e *Failed) Error() string { return e.Text }
-
-// Advice returns the remedy to print with the error.
-func (e *Failed) Advice() string { return e.Remedy }
-
-// Lengthy implements cli.Lengthy.
-func (e *Failed) Lengthy() bool { return e.Long }
-
-// WentBack reports whether the failed change was taken back everywhere.
-func (e *Failed) WentBack() bool { return e.Undone }
-
-// Stuck reports whether a rollback failed and needs an operator.
-func (e *Failed) Stuck() bool { return e.UndoFailed }
-
 // transcriptPrinter prints each transcript line once, or on a terminal passes it to the live screen.
 type transcriptPrinter struct {
 	lines, status io.Writer
 	screen        *live.Screen // nil: there is no terminal
 
+	whole   bool // lines are printed as they are stored
 	printed []string
 	mute    bool // the current outage was already reported
 	noted   bool // Live.Note was printed
@@ -317,12 +250,10 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 	}
 	fresh := newTranscriptLines(s.printed, u.Transcript)
 	s.printed = append(s.printed, fresh...)
-	view := ViewOf(u)
-	fresh = slices.Clone(fresh)
-	for i, line := range fresh {
-		fresh[i] = view.Line(line, s.screen != nil)
+	if !s.whole {
+		fresh = shownLines(fresh)
 	}
-	now := view.Live()
+	now := ViewOf(u).Live()
 	if s.screen != nil {
 		s.screen.See(u, now.Wording, fresh, facts(u, now))
 		return
@@ -335,7 +266,7 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 		fmt.Fprintln(s.status, table.Printable("note: "+now.Note))
 	}
 	s.reportObstacle(u)
-	if u.Migration != nil && hasMigrationProgress(u) {
+	if hasMigrationProgress(u.Migration) {
 		if line := s.data.line(*u.Migration); line != "" {
 			fmt.Fprintln(s.status, table.Printable(line))
 		}
@@ -346,21 +277,17 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 func facts(u client.Upgrade, now Live) (all []live.Fact) {
 	add := func(name, text string) {
 		if text != "" {
-			failure := name == "ended" && u.Status == "failed" && !u.RolledBack()
-			all = append(all, live.Fact{Name: name, Text: text, Bad: name == "blocked by" || failure})
+			all = append(all, live.Fact{Name: name, Text: text, Bad: name == "blocked by" || name == "cause"})
 		}
 	}
 	add("note", now.Note)
 	add("blocked by", blockedBy(u))
-	add("cause", now.Cause)
+	add("cause", failedTurns(u))
 	if u.WaitingFor == nil {
 		add("now", currentActivity(u))
 	}
-	if hasMigrationProgress(u) {
+	if hasMigrationProgress(u.Migration) {
 		add("data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
-	}
-	if u.Over() {
-		add("ended", u.FinalState)
 	}
 	if w := u.WaitingFor; w != nil {
 		add("waits for", Awaited(w))
@@ -370,6 +297,21 @@ func facts(u client.Upgrade, now Live) (all []live.Fact) {
 		add("you can", strings.Join(w.Choices, "; "))
 	}
 	return all
+}
+
+// failedTurns says why turns have failed, also while they are being undone.
+func failedTurns(u client.Upgrade) string {
+	var causes []string
+	for _, n := range u.Nodes {
+		reason := cmp.Or(n.Host, &model.HostWork{}).Failure
+		if step := model.Step(n.Step); step == model.StepFailed || step == model.StepReverted {
+			reason = n.Reason
+		}
+		if reason != "" {
+			causes = append(causes, n.Name+": "+runview.CauseOf(reason))
+		}
+	}
+	return strings.Join(causes, "; ")
 }
 
 // staging reports once that a package is still being staged.

@@ -242,7 +242,7 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	table.Optional(w, "migrations done", strings.Join(r.Migrated, ", "))
 	table.Optional(w, "migrations left", strings.Join(r.Unmigrated, ", "))
 	table.Optional(w, "archive", r.Archive)
-	table.Said(w, "untried on first hosts", table.First(w, r.Untried, NotesShown)...)
+	table.Said(w, "not run on first hosts", table.First(w, r.Untried, NotesShown)...)
 	table.Said(w, "superseded", table.First(w, r.Superseded, NotesShown)...)
 	table.Row(w, "")
 	view.WriteReceipt(w, r)

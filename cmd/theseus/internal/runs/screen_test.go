@@ -97,10 +97,10 @@ func TestScreen_RunOfHostsThatHasCompleted(t *testing.T) {
 	} {
 		var out strings.Builder
 		s := &transcriptPrinter{screen: live.Open(io.Discard, false, func() (int, int) { return 80, 24 })}
-		c.run.Transcript = []string{"2026-01-01T00:00:00Z n1: claimed"}
+		c.run.Transcript = []string{"2026-01-01T00:00:00Z n1: draining"}
 		s.see(c.run)
 		s.screen.Close(&out)
-		if strings.Contains(out.String(), "claimed") != c.replayed {
+		if strings.Contains(out.String(), "draining") != c.replayed {
 			t.Errorf("%s: the terminal shows %q", c.name, &out)
 		}
 	}

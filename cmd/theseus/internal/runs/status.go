@@ -11,64 +11,42 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runoption"
-	"github.com/theseusd/theseus/internal/runoption/optiontext"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
-// StatusTable renders an upgrade.
+// StatusTable renders a run, with the changes that it makes.
 func StatusTable(w io.Writer, raw json.RawMessage) error {
-	profile, err := table.Decode[struct{ Params client.Upgrade }](raw)
+	r, err := runview.Decode(raw)
 	if err != nil {
 		return err
 	}
-	ViewOf(profile.Params).WriteStatus(w)
+	s := screenOf(r)
+	s.write(w)
+	s.view().WriteChanges(w, r)
 	return nil
 }
 
-func (v upgradeView) WriteStatus(w io.Writer) {
-	u := v.run
-	obstacle(w, u.WaitingFor)
-	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
-	if u.OfService() {
-		table.Row(w, "service", u.Service)
+func (upgradeView) WriteChanges(io.Writer, runview.Run) {}
+
+func (v upgradeView) Title(r runview.Run) string {
+	from, to := r.Versions()
+	t := v.Traits()
+	switch {
+	case !t.Versioned || to == "":
+		return t.Title
+	case r.Restart:
+		return t.Title + " " + to
 	}
-	if v.Traits().Versioned {
-		from, to := u.Versions()
-		table.Row(w, "version", versions(from, to, u.Restart))
+	return t.Title + " " + versions(from, to, false)
+}
+
+func (upgradeView) WriteMembers(w io.Writer, r runview.Run) {
+	table.Head(w, "MEMBER", "STEP", "VERSION", "IMAGE", "ATTEMPT", "API", "REASON")
+	for _, n := range r.Nodes {
+		table.Row(w, n.Name, kind.StepWord(n.Step, n.Host), model.VersionLabel(n.Version, n.DebVersion), table.Short(n.Image),
+			strconv.Itoa(n.Attempt), n.API, runview.CauseOf(n.Reason))
 	}
-	if !v.Traits().Upgrade {
-		table.Optional(w, "id", ShownID(w, u.ID))
-	}
-	table.Optional(w, "options", strings.Join(OptionFlags(u), " "))
-	if u.Point != nil {
-		table.Said(w, "point of no return", u.Point.When...)
-		table.Optional(w, "passed", u.Point.Passed)
-	}
-	table.Row(w, "progress", strconv.Itoa(u.Progress)+" %")
-	table.Optional(w, "expected end", u.ExpectedEnd)
-	table.Row(w, "completed", table.Yes(u.Completed))
-	table.Optional(w, "outcome", Outcome(u.Outcome, u.AskedBy))
-	if hasMigrationProgress(u) {
-		table.Row(w, "data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
-	}
-	if u.Paused != nil {
-		table.Row(w, "paused", "by "+u.Paused.By)
-	}
-	table.Optional(w, "rollback", u.RollBack)
-	table.Optional(w, "working on", workingOn(u))
-	table.Said(w, "doing", currentActivity(u))
-	if u.WaitingFor != nil {
-		table.Said(w, "waiting for", Awaited(u.WaitingFor))
-		table.Optional(w, "since", u.WaitingFor.Since)
-		table.Optional(w, "until", u.WaitingFor.Until)
-		table.Said(w, "you can", u.WaitingFor.Choices...)
-	}
-	table.Said(w, "issue", u.Issues...)
-	table.Said(w, "ended", u.FinalState)
-	table.Optional(w, "next", u.Staging)
-	table.Row(w, "")
-	nodeTable(w, u.Nodes)
 }
 
 // subjectRow writes a run's versions, or its title if it has none.
@@ -88,17 +66,6 @@ func versions(from, to string, restart bool) string {
 	return from + " -> " + to
 }
 
-// workingOn returns the name of the member that has the turn; the API gives its address.
-func workingOn(u client.Upgrade) string {
-	if names := NamesAt(u, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation); names != "" {
-		return names
-	}
-	if i := slices.IndexFunc(u.Nodes, func(n client.Node) bool { return n.API == u.WorkingNode }); i >= 0 {
-		return u.Nodes[i].Name
-	}
-	return u.WorkingNode
-}
-
 // NamesAt lists the members that are in one of the steps.
 func NamesAt(u client.Upgrade, steps ...model.Step) string {
 	var names []string
@@ -108,13 +75,6 @@ func NamesAt(u client.Upgrade, steps ...model.Step) string {
 		}
 	}
 	return strings.Join(names, ", ")
-}
-
-// obstacle prints what blocks the upgrade, if anything.
-func obstacle(w io.Writer, f *client.WaitingFor) {
-	if f != nil {
-		table.Said(w, "blocked by", f.Why)
-	}
 }
 
 // currentActivity returns the current activity, without the obstacle.
@@ -140,26 +100,10 @@ func Outcome(o model.Outcome, by string) string {
 	return text
 }
 
-func nodeTable(w io.Writer, nodes []client.Node) {
-	table.Head(w, "MEMBER", "STEP", "VERSION", "+IMAGE", "ATTEMPT", "+API", "REASON")
-	for _, n := range nodes {
-		table.Row(w, n.Name, kind.StepWord(n.Step, n.Host), model.VersionLabel(n.Version, n.DebVersion), table.Short(n.Image), strconv.Itoa(n.Attempt), n.API, n.Reason)
-	}
-}
-
 // ShownID returns the ID of a run for a table.
 func ShownID(w io.Writer, id string) string {
 	if table.Wide(w) {
 		return id
 	}
 	return target.Short(id)
-}
-
-// NotesShown is the number of notes of one sort in a summary.
-const NotesShown = 4
-
-// OptionFlags returns the flags that give the options of a run, beginning with its selection.
-func OptionFlags(u client.Upgrade) []string {
-	flags := optiontext.Flags(runoption.Of(&model.Options{More: u.Selection}))
-	return append(flags, u.Flags...)
 }

@@ -3,14 +3,12 @@
 package runs
 
 import (
-	"cmp"
-	"fmt"
 	"io"
 	"slices"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/live"
-	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -18,22 +16,26 @@ import (
 type View interface {
 	// Traits names the run.
 	Traits() Traits
-	// WriteStatus writes the table of `run show`.
-	WriteStatus(w io.Writer)
-	// WriteWhy writes the table of `run why`.
-	WriteWhy(w io.Writer)
+	// Title names the run with its versions, or with the flags that only its kind has.
+	Title(r runview.Run) string
+	// WriteMembers writes a row for each member, for -o wide.
+	WriteMembers(w io.Writer, r runview.Run)
+	// WriteChanges writes the tables that `run show` adds to the summary.
+	WriteChanges(w io.Writer, r runview.Run)
 	// WritePast writes the members of an entry in the history.
 	WritePast(w io.Writer, p HistoryEntry)
 	// WriteReceipt writes the members of a receipt.
 	WriteReceipt(w io.Writer, r model.Receipt)
 	// Live returns what a command adds to the transcript while it follows the run.
 	Live() Live
-	// Line returns a transcript line as such a command prints it. onScreen says that a screen shows Live.Cause.
-	Line(line string, onScreen bool) string
-	// OtherIssues returns the issues that do not repeat the run's failure.
-	OtherIssues(issues []string) []string
-	// Failure returns the error for the run, which has failed.
-	Failure() *Failed
+	// WayBack says how far the run, which has failed, was taken back.
+	WayBack() WayBack
+}
+
+// WayBack selects the exit code of a failed run.
+type WayBack struct {
+	Undone bool // no member keeps the change that has failed
+	Failed bool // the rollback or the undo has failed
 }
 
 // Traits holds the names of a run, and selects the rows and the advice that apply to it.
@@ -42,14 +44,12 @@ type Traits struct {
 	Title     string // without an article, such as "restart of etcd"
 	Upgrade   bool   // `theseus system upgrade` steers it, and may roll it back
 	Versioned bool   // it has one version for all members
-	Settled   bool   // it has failed, but leaves nothing that an operator has to do
 }
 
 // Live holds the optional texts of a run in progress.
 type Live struct {
 	live.Wording
 	Note         string // said once
-	Cause        string // of the turns that have failed so far
 	Interruption string // why the run itself may interrupt this command now
 }
 
@@ -81,30 +81,13 @@ func (v upgradeView) Traits() Traits {
 	return Traits{Noun: "upgrade", Title: "upgrade", Upgrade: true, Versioned: true}
 }
 
-func (upgradeView) Live() Live                           { return Live{} }
-func (upgradeView) Line(line string, _ bool) string      { return line }
-func (upgradeView) OtherIssues(issues []string) []string { return issues }
+func (upgradeView) Live() Live { return Live{} }
 
-func (v upgradeView) Failure() *Failed {
-	u := v.run
-	// After a rollback the previous release answers, and releases up to 1.6 leave the cause out.
-	u.FinalState = legacy.WithRollbackCause(u.FinalState, u.RollBack, u.Transcript)
-	e := NewFailed(u)
-	ahead := NamesAt(u, model.StepDone, model.StepSkipped)
-	if ahead != "" && u.RollBack == "" && v.Traits().Upgrade {
-		e.Text += fmt.Sprintf("; on %s: %s", cmp.Or(u.To, "the new version"), ahead)
+func (v upgradeView) WayBack() WayBack {
+	if back := v.run.RollBack; back != "" {
+		return WayBack{Undone: back == model.BackDone, Failed: back == model.BackFailed}
 	}
-	e.Undone = u.RollBack == model.BackDone
-	if u.RollBack == "" {
-		e.Undone = v.anyAt(model.StepReverted) && !v.anyAt(model.StepFailed, model.StepDone, model.StepSkipped)
-	}
-	switch {
-	case e.Undone && u.OfService(): // the hosts may have had different previous versions
-		e.Remedy = "every host runs its previous version; " + e.Remedy
-	case e.Undone && u.From != "":
-		e.Remedy = "every member runs " + u.From + " now; " + e.Remedy
-	}
-	return e
+	return WayBack{Undone: v.anyAt(model.StepReverted) && !v.anyAt(model.StepFailed, model.StepDone, model.StepSkipped)}
 }
 
 func (v upgradeView) anyAt(steps ...model.Step) bool {

@@ -11,24 +11,45 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
-// LinesOfWhy is the number of transcript lines shown with a reason.
-const LinesOfWhy = 5
+// linesOfWhy is the number of transcript lines shown with a wait that has no typed cause.
+const linesOfWhy = 3
 
-// WhyTable explains why an upgrade is not progressing.
+// WhyTable explains why a run is not progressing. The profile may have the calls of model.Patching as a further param.
 func WhyTable(w io.Writer, raw json.RawMessage) error {
-	profile, err := table.Decode[struct{ Params client.Upgrade }](raw)
+	r, err := runview.Decode(raw)
 	if err != nil {
 		return err
 	}
-	ViewOf(profile.Params).WriteWhy(w)
+	more, err := table.Decode[struct {
+		Params struct{ Calls []model.OperatorCall }
+	}](raw)
+	if err != nil {
+		return err
+	}
+	screenOf(r, more.Params.Calls...).write(w)
+	if !r.Ended() && len(r.AllCauses()) == 0 {
+		lines := shownLines(r.Transcript)
+		table.Brief(w, "last", lines[max(0, len(lines)-linesOfWhy):]...)
+	}
 	return nil
 }
 
-// explainRun shows WhyTable. For a run on hosts it begins with the reasons why patching needs a person.
+// shownLines returns a transcript without its internal steps.
+func shownLines(transcript []string) (shown []string) {
+	for _, line := range transcript {
+		if line = runview.Line(line); line != "" {
+			shown = append(shown, line)
+		}
+	}
+	return shown
+}
+
+// explainRun shows WhyTable. For a run on hosts it adds the reasons why patching needs a person.
 func explainRun(a *cli.App) runAction {
 	return func(c *cobra.Command, api *client.Client, _ model.Run) error {
 		u, err := api.Upgrade(c.Context(), false)
@@ -49,11 +70,7 @@ func explainRun(a *cli.App) runAction {
 			return err
 		}
 		profile.Params["calls"] = patching.Calls
-		return cli.ShowValue(a, c, profile, func(w io.Writer, _ json.RawMessage) error {
-			table.Page(w)
-			WriteNeeded(w, *patching)
-			return WhyTable(w, u.Raw)
-		})
+		return cli.ShowValue(a, c, profile, WhyTable)
 	}
 }
 
@@ -71,38 +88,13 @@ func tellCalls(ctx context.Context, a *cli.App, api *client.Client) {
 	}
 }
 
-func (v upgradeView) WriteWhy(w io.Writer) {
-	u := v.run
-	obstacle(w, u.WaitingFor)
-	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
-	if u.OfService() {
-		table.Row(w, "service", u.Service)
-	}
-	table.Optional(w, "outcome", Outcome(u.Outcome, u.AskedBy))
-	table.Said(w, "doing", currentActivity(u))
-	if u.WaitingFor == nil {
-		table.Row(w, "waiting for", "nothing: "+titleOf(u)+" has ended")
-	} else {
-		table.Said(w, "waiting for", Awaited(u.WaitingFor))
-		if u.WaitingFor.Since != "" {
-			table.Row(w, "since", RelativeTime(u.WaitingFor.Since))
-		}
-		if u.WaitingFor.Until != "" {
-			table.Said(w, "until", RelativeTime(u.WaitingFor.Until)+"; then "+u.WaitingFor.Then)
-		}
-		table.Said(w, "you can", u.WaitingFor.Choices...)
-	}
-	table.Said(w, "ended", u.FinalState)
-	table.Said(w, "issue", u.Issues...)
-	table.Said(w, "last", u.Transcript[max(0, len(u.Transcript)-LinesOfWhy):]...)
-}
-
 // RelativeTime formats a time with its distance from now.
 func RelativeTime(text string) string {
 	t := timetext.Stored(text)
 	if t.IsZero() {
 		return text
 	}
+	text = table.Seconds(text)
 	if d := time.Until(t).Round(time.Second); d > 0 {
 		return text + " (in " + d.String() + ")"
 	}

@@ -1,0 +1,41 @@
+package hosts
+
+import (
+	"flag"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/testrig/endings"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+var update = flag.Bool("update", false, "write the golden files")
+
+// The test is in this package because it knows all kinds of run.
+func TestEndings_Screens(t *testing.T) {
+	endings.Each(t, func(t *testing.T, name string, e endings.Ending[ledger.Picture]) {
+		profile := report.Profile(e.Picture)
+		profile.Params["calls"] = e.Patching.Calls
+		screen := rendered(t, "table", runs.WhyTable, profile)
+		endings.WantGolden(t, name, screen, *update)
+
+		lines := strings.Split(strings.TrimSpace(screen), "\n")
+		if len(lines) > 24 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 }) {
+			t.Errorf("the screen does not fit 24 lines of 100 columns:\n%s", screen)
+		}
+		if len(e.Approval.Updates) == 0 {
+			return
+		}
+		list := rendered(t, "table", table.Of(writeApprovalList), e.Approval)
+		endings.WantGolden(t, name+"-list", list, *update)
+		for _, u := range e.Approval.Updates {
+			if !strings.Contains(list, "\n"+u.Source+" ") {
+				t.Errorf("the list lacks %s", u.Source)
+			}
+		}
+	})
+}

@@ -1,0 +1,186 @@
+package runs
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/runoption"
+	"github.com/theseusd/theseus/internal/runoption/optiontext"
+	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file lays out the summary of a run on one screen. -o wide shows all that it leaves out.
+
+// NotesShown is the number of notes of one sort in a summary.
+const NotesShown = 4
+
+// screen is a run with its summary.
+type screen struct {
+	run runview.Run
+	runview.Summary
+	otherCalls int // the number of calls that are not about this run
+}
+
+func screenOf(r runview.Run, calls ...model.OperatorCall) screen {
+	s := screen{run: r, Summary: runview.Summarize(r)}
+	for _, call := range calls {
+		if call.Run == r.ID && r.ID != "" {
+			s.Summary = s.WithCall(r, call)
+		} else {
+			s.otherCalls++
+		}
+	}
+	return s
+}
+
+// view returns the View of the run's kind.
+func (s screen) view() View {
+	r := s.run
+	return ViewOf(client.Upgrade{Kind: r.Kind, Service: r.Service, Restart: r.Restart, Hosts: r.Hosts})
+}
+
+func (s screen) write(w io.Writer) {
+	table.Page(w)
+	table.Row(w, s.Headline)
+	s.writeBody(w)
+}
+
+// writeBody writes all that follows the headline.
+func (s screen) writeBody(w io.Writer) {
+	table.Row(w, "")
+	table.Brief(w, "services", s.Services)
+	s.writeSteps(w)
+	s.writeHosts(w)
+	s.writeLeftOut(w)
+	table.Row(w, "")
+	s.writeNotes(w)
+	s.writeEvidence(w)
+	s.writeRun(w)
+}
+
+func (s screen) writeSteps(w io.Writer) {
+	needed := table.Yes(s.NeedsYou)
+	if s.otherCalls > 0 {
+		needed += "; apart from this run, `theseus status` shows " + model.Counted(s.otherCalls, "reason") + " to act"
+	}
+	table.Row(w, "needs you", needed)
+	table.Brief(w, "next", s.Next)
+	WriteChoices(w, s.Choices)
+}
+
+// WriteChoices writes the steps that an operator can take, each on a line of its own.
+func WriteChoices(w io.Writer, choices []runview.Choice) {
+	var texts []string
+	for _, c := range choices {
+		texts = append(texts, c.String())
+	}
+	table.Brief(w, "you can", texts...)
+}
+
+// groupsShown is the number of rows in the table of hosts.
+const groupsShown = 8
+
+func (s screen) writeHosts(w io.Writer) {
+	if len(s.Hosts) == 0 {
+		return
+	}
+	table.Row(w, "")
+	if table.Wide(w) {
+		s.view().WriteMembers(w, s.run)
+		return
+	}
+	var rows [][]string
+	for _, g := range s.Hosts[:min(len(s.Hosts), groupsShown)] {
+		rows = append(rows, []string{table.List(w, g.Hosts, 6), g.Result})
+	}
+	if more := len(s.Hosts) - groupsShown; more > 0 {
+		rows = append(rows, []string{"...", fmt.Sprintf("%d more rows, which -o wide shows", more)})
+	}
+	table.Grid(w, []string{strings.ToUpper(s.run.Unit()), "STATE"}, rows)
+}
+
+func (s screen) writeLeftOut(w io.Writer) {
+	var rows [][]string
+	for _, l := range s.LeftOut {
+		rows = append(rows, []string{table.List(w, l.Packages, 3), table.List(w, l.Hosts, 3), l.Reason})
+	}
+	if len(rows) > 0 {
+		table.Row(w, "")
+		table.Grid(w, []string{"LEFT OUT", "ON", "REASON"}, rows)
+	}
+}
+
+func (s screen) writeNotes(w io.Writer) {
+	var notes []string
+	for _, n := range s.Notes {
+		notes = append(notes, n.String())
+	}
+	table.Brief(w, "note", table.First(w, notes, NotesShown)...)
+	table.Brief(w, "superseded", table.First(w, s.run.Superseded, NotesShown)...)
+	table.Brief(w, "issue", table.First(w, s.Issues, 2)...)
+	table.Brief(w, "staging", s.run.Staging)
+	if point := s.run.Point; point != nil {
+		table.Brief(w, "no return", point.When...)
+		table.Optional(w, "passed", point.Passed)
+	}
+	if m := s.run.Migration; hasMigrationProgress(m) && m.State != dataFailed {
+		table.Brief(w, "data", strings.TrimPrefix(dataLine(*m), "data: "))
+	}
+}
+
+func (s screen) writeEvidence(w io.Writer) {
+	var causes, logs []string
+	for _, e := range s.Evidence {
+		causes = append(causes, e.String())
+		logs = append(logs, e.Logs...)
+	}
+	table.Brief(w, "cause", table.First(w, causes, 2)...)
+	if table.Wide(w) {
+		table.Brief(w, "in full", s.run.FinalState)
+		return
+	}
+	table.Brief(w, "log", table.First(w, slices.Compact(logs), 1)...)
+}
+
+// writeRun writes the facts that identify the run, and its fixed words.
+func (s screen) writeRun(w io.Writer) {
+	r := s.run
+	status := []string{client.Standing(r.Status, r.Outcome, r.AskedBy)}
+	if r.Status == "finished" {
+		status = append(status, string(r.Outcome))
+	}
+	if wait := r.WaitingFor; wait != nil && r.Status == "working" && wait.Since != "" {
+		status = append(status, "in this step since "+RelativeTime(wait.Since))
+	}
+	table.Row(w, "status", table.OrDash(status...))
+	table.Optional(w, "expected end", r.ExpectedEnd)
+	title := slices.Concat([]string{s.view().Title(r)}, optionFlags(r))
+	if r.ID != "" {
+		title = slices.Insert(title, 0, ShownID(w, r.ID)+",")
+	}
+	table.Brief(w, "run", strings.Join(title, " "))
+}
+
+// optionFlags returns the flags that give the options of a run, beginning with its selection.
+func optionFlags(r runview.Run) []string {
+	flags := optiontext.Flags(runoption.Of(&model.Options{More: r.Selection}))
+	return append(flags, r.Flags...)
+}
+
+// page renders a part of the screen for stderr. format is the one that the user has asked for, or "".
+func page(format string, columns int, write func(io.Writer)) string {
+	if format != "wide" {
+		format = "table"
+	}
+	var text strings.Builder
+	table.Render(&text, format, columns, func(w io.Writer) {
+		table.Page(w)
+		write(w)
+	})
+	return text.String()
+}

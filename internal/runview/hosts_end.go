@@ -1,0 +1,179 @@
+package runview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file describes the end of a patch, an undo or a reboot.
+
+func endedHostRun(r Run) Summary {
+	s := Summary{NeedsYou: r.NeedsOperator, Choices: commandsOf(r), LeftOut: leftOutOf(r)}
+	failed := r.At(model.StepFailed)
+	switch {
+	case r.Status == "finished":
+		s.Headline = headline(finishedHostsText(r, s.LeftOut))
+	case r.Outcome == model.OutcomeStopped:
+		s.Headline = stoppedText(r)
+	case len(failed) == 0:
+		s.Headline = headline(haltedText(r))
+	default:
+		first := firstToRepair(failed)
+		text := failedHostText(r, first, names(failed))
+		plain := r.subject() + " failed on " + list(names(failed)) + "."
+		s.Headline = headline(sentences(text, othersText(r, failed)), sentence(text), plain)
+	}
+	if r.Outcome != model.OutcomeStopped && r.Status == "failed" {
+		s.Next = nextAfterFailure(r, failed)
+	}
+	if !slices.ContainsFunc(failed, needsRepair) {
+		s.Choices = resumeFirst(s.Choices)
+	}
+	s.Next = sentences(s.Next, waitText(r.wait()))
+	return s
+}
+
+// resumeFirst puts the usual next step before an undo of the good updates.
+func resumeFirst(choices []Choice) []Choice {
+	i := slices.IndexFunc(choices, func(c Choice) bool { return strings.HasPrefix(c.Command, "theseus run resume ") })
+	if i < 0 {
+		return choices
+	}
+	return slices.Concat(choices[i:i+1], choices[:i], choices[i+1:])
+}
+
+func finishedHostsText(r Run, leftOut []LeftOut) string {
+	var changed []Node
+	var installed []string
+	for _, n := range r.At(model.StepDone) {
+		if w := n.work(); !w.Empty() {
+			changed = append(changed, n)
+			installed = append(installed, sourcesOf(w, packageNames(w.Packages))...)
+		}
+	}
+	hosts := share(len(changed), len(r.Nodes)+len(r.Omitted), "host")
+	updates := model.Counted(countDistinct(installed), updateNoun(r))
+	var rest string
+	if n := countLeftOut(leftOut); n > 0 {
+		rest = ", " + model.Counted(n, "update") + " left out"
+	}
+	switch {
+	case !r.Hosts.Patch && len(changed) == 0:
+		return "No host was rebooted."
+	case !r.Hosts.Patch:
+		return "Rebooted " + hosts + "."
+	case r.Hosts.Undo && len(installed) == 0:
+		return "No update was undone" + rest + "."
+	case r.Hosts.Undo:
+		return "Undid " + updates + " on " + hosts + rest + "."
+	case len(installed) == 0:
+		return "No " + updateNoun(r) + " was installed" + rest + "."
+	}
+	return "Patched " + hosts + ": " + updates + " installed" + rest + "."
+}
+
+// updateNoun keeps a patch of some updates from reading like one of all.
+func updateNoun(r Run) string {
+	switch {
+	case r.Hosts.Security:
+		return "security update"
+	case len(r.Hosts.Packages) > 0 && !r.Hosts.Undo:
+		return "selected update"
+	}
+	return "update"
+}
+
+// haltedText describes a run that has failed outside of any turn.
+func haltedText(r Run) string {
+	if done := len(r.At(model.StepDone)); done > 0 {
+		return r.subject() + " failed after " + share(done, len(r.Nodes), "host") + "."
+	}
+	return r.subject() + " failed before any host was done."
+}
+
+// needsRepair reports whether a failed host is not known to be healthy.
+func needsRepair(n Node) bool {
+	return hostrun.UndoResult(n.Host) != model.Undone && !n.Withdrawn && !n.work().Repaired
+}
+
+// firstToRepair returns the failed host that the headline is about.
+func firstToRepair(failed []Node) Node {
+	return failed[max(0, slices.IndexFunc(failed, needsRepair))]
+}
+
+// givenUp reports whether an operator has ended the turn of a failed host, which has then recorded no result.
+func givenUp(n Node) bool { return n.At(model.StepFailed) && n.work().Stage != "" }
+
+func failedHostText(r Run, n Node, all []string) string {
+	w, where := n.work(), " on "+list(all)
+	reason := parseReason(n.Name, n.Reason)
+	switch undo := hostrun.UndoResult(n.Host); {
+	case n.Withdrawn:
+		return r.subject() + " has halted, because it was undone" + where
+	case givenUp(n):
+		return r.subject() + " failed, because " + n.Name + " did not return from its turn"
+	case r.Hosts.Undo || !r.Hosts.Patch:
+		return r.subject() + " failed" + where
+	case undo == model.Undone:
+		return brokeText(r, w, reason.service) + where + ", and was undone"
+	case undo == model.UndoFailed:
+		return r.subject() + " failed" + where + ", and so did its undo"
+	case reason.inBake:
+		return r.subject() + " failed in its bake" + where + ", and was not undone"
+	case len(w.Packages) > 0:
+		return r.subject() + " failed" + where + ", and was not undone"
+	}
+	return r.subject() + " failed" + where + " without changing a package"
+}
+
+// culprit names the only suspect of a failed host, or returns "".
+func culprit(w model.HostWork) string {
+	suspects := packageNames(hostrun.Suspects(w))
+	if countDistinct(sourcesOf(w, suspects)) != 1 {
+		return ""
+	}
+	return suspects[0]
+}
+
+// brokeText names the culprit and its victim, as far as an undo has shown them.
+func brokeText(r Run, w model.HostWork, service string) string {
+	subject := r.subject()
+	if name := culprit(w); name != "" {
+		subject = "The update of " + name
+	}
+	if service == "" || len(hostrun.Suspects(w)) == 0 {
+		return subject + " failed"
+	}
+	return subject + " broke " + service
+}
+
+func nextAfterFailure(r Run, failed []Node) string {
+	var ill []Node
+	for _, n := range failed {
+		if needsRepair(n) {
+			ill = append(ill, n)
+		}
+	}
+	switch {
+	case r.Past:
+		return ""
+	case len(ill) > 0 && givenUp(ill[0]):
+		return "Bring " + list(names(ill)) + " back, or remove it from the cluster."
+	case len(ill) > 0 && r.Hosts.Undo:
+		return "Repair " + list(names(ill)) + ", then resume the undo. If its service only lacks a quorum, resume at once."
+	case len(ill) > 0 && r.NeedsOperator:
+		return "Repair " + list(names(ill)) + ", then resume the run."
+	case r.purpose() == model.PatchSearch && len(failed) == 1 && culprit(failed[0].work()) != "":
+		return "That is the bad update, so the other suspects are no longer withheld. The schedule goes on by itself."
+	case r.Hosts.Scheduled != nil && len(failed) > 0:
+		return "The schedule goes on by itself, without the updates that are left out."
+	case r.Hosts.Scheduled != nil:
+		return "The schedule tries again by itself."
+	case len(failed) > 0 && len(ill) == 0:
+		return agree(names(failed), "needs", "need") + " no repair. The run stays halted until you resume or stop it."
+	}
+	return "Remove the cause, then resume the run."
+}

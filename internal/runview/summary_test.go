@@ -1,0 +1,183 @@
+package runview
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/model"
+)
+
+// failedPatch has failed on n2 after it has changed libpq5 and jq. change edits that host's work.
+func failedPatch(reason string, change func(*model.HostWork)) Run {
+	libpq := model.PackageChange{Name: "libpq5", From: "1", To: "2"}
+	work := model.HostWork{Packages: []model.PackageChange{libpq, {Name: "jq", From: "1", To: "2"}}, After: model.Boot{ID: "b"},
+		Undo: &model.HostUndo{}, Blame: &model.Blame{Packages: []model.PackageChange{libpq}, Why: "patroni loads it"}}
+	change(&work)
+	return Run{Status: "failed", Outcome: model.OutcomeFailed, NeedsOperator: true, Hosts: &model.HostRun{Patch: true},
+		FinalState: "n2: " + reason,
+		Nodes:      []Node{{Name: "n1", Step: "waiting"}, {Name: "n2", Step: "failed", Reason: reason, Host: &work}}}
+}
+
+func undone(w *model.HostWork) {
+	w.Undo = &model.HostUndo{Result: model.Undone, Reverted: []string{"libpq5"}}
+}
+
+func TestSummarize_FailedPatch(t *testing.T) {
+	const ill = "patroni is not healthy: it has failed"
+	for _, c := range []struct {
+		name, reason string
+		change       func(*model.HostWork)
+		want         []string
+	}{
+		{"undone", ill, undone, []string{"The update of libpq5 broke patroni on n2, and was undone. No other host was changed.\n",
+			"n2 needs no repair", "n2: failed: 1 update undone, still has jq 1 -> 2, healthy again"}},
+		{"several suspects", ill, func(w *model.HostWork) { undone(w); w.Blame = nil }, []string{"The patch broke patroni on n2"}},
+		{"no suspect", ill, func(w *model.HostWork) { undone(w); w.Blame = &model.Blame{} }, []string{"The patch failed on n2, and was undone."}},
+		{"the undo fails", ill + "; the undo has failed: dpkg is locked", func(w *model.HostWork) { w.Undo.Result = model.UndoFailed },
+			[]string{"The patch failed on n2, and so did its undo.", "Repair n2", "the undo has failed: dpkg is locked"}},
+		{"the suspect stays", ill, func(w *model.HostWork) {
+			w.Undo.Stays = []model.Staying{{Packages: []string{"libpq5"}, Why: "a new series"}}
+		},
+			[]string{"The patch failed on n2, and was not undone.", "no undo of libpq5 (a new series)", "still has libpq5 1 -> 2, jq 1 -> 2"}},
+		{"in the bake", "during the bake: " + ill, func(*model.HostWork) {}, []string{"The patch failed in its bake on n2, and was not undone."}},
+		{"given up", "given up by eve", func(w *model.HostWork) { w.Stage = model.HostRebooting },
+			[]string{"because n2 did not return from its turn", "Bring n2 back", "given up while rebooting"}},
+		{"unchanged", "apt is locked", func(w *model.HostWork) { w.Packages = nil }, []string{"failed on n2 without changing a package"}},
+	} {
+		text := Summarize(failedPatch(c.reason, c.change)).Text()
+		for _, want := range c.want {
+			if strings.Count(text, want) != 1 {
+				t.Errorf("%s: want %q once in:\n%s", c.name, want, text)
+			}
+		}
+	}
+}
+
+func TestSummarize_EachUpdateHasItsReason(t *testing.T) {
+	work := model.HostWork{Packages: []model.PackageChange{{Name: "bash"}}, After: model.Boot{ID: "b"},
+		LeftOut: []string{"libssl3", "openssl", "jq", "zstd", "vim"}, Withheld: []string{"libssl3", "openssl", "jq"},
+		Sources: map[string]string{"libssl3": "openssl"}}
+	r := Run{Status: "finished", Hosts: &model.HostRun{Patch: true}, Omitted: []string{"n2"},
+		Nodes: []Node{{Name: "n1", Step: "done", Host: &work, KeptBack: map[string]string{"zstd": "held"}}},
+		Withheld: []model.Withheld{
+			{PackageVersion: model.PackageVersion{Package: "libssl3", Source: "openssl"}, Run: "r", Reason: `failed on n1: nginx has failed; the log of nginx ends with "x`},
+			{PackageVersion: model.PackageVersion{Package: "jq", Source: "jq"}, By: "eve", Reason: "it is slow"}}}
+	want := `Patched 1 of 2 hosts: 1 update installed, 4 updates left out.
+n1: done: 1 update installed
+n2: left out of this run
+Left out: libssl3, openssl (withheld: failed on n1: nginx has failed)
+Left out: jq (withheld by eve: it is slow)
+Left out: zstd (the host holds it with apt-mark)
+Left out: vim (the host kept it back; ` + "`theseus host updates`" + ` says why)`
+	if got := Summarize(r).Text(); got != want {
+		t.Errorf("got:\n%s", got)
+	}
+}
+
+func TestSummarize_LongNames(t *testing.T) {
+	long := strings.Repeat("ü", 63)
+	patch := failedPatch(long+" is not healthy", undone)
+	patch.Nodes[1].Name = long
+	all := []Run{patch, {Status: "failed", Service: long, To: long}, {Status: "finished", FinalState: long + long}, {Status: "staged", To: long}}
+	for _, kind := range []CauseKind{CauseLost, CausePaused, CauseBake, CauseFirstDown, CauseFirstIll, CauseApproval, CauseBlackout,
+		CauseAlerts, CauseMigration, "of a later release"} {
+		all = append(all, Run{Status: "working", Service: long, To: "1", Causes: []Cause{{Kind: kind, Hosts: []string{long}, Name: long}}})
+	}
+	for _, r := range all {
+		if headline := Summarize(r).Headline; headline == "" || len(headline) > HeadlineLimit {
+			t.Errorf("the headline of %+v is %q", r, headline)
+		}
+	}
+}
+
+func TestServicesText(t *testing.T) {
+	both := []string{"n1", "n2"}
+	for want, health := range map[string][]Health{
+		"": nil,
+		"healthy on all 2 hosts, as last reported":                 {{Service: "a", Healthy: both}},
+		"a is not healthy on n2; otherwise healthy, on n1":         {{Service: "a", Healthy: both[:1], Unhealthy: both[1:]}},
+		"a is healthy on no host; otherwise healthy, on n1 and n2": {{Service: "a", Unhealthy: both}, {Service: "b", Healthy: both}},
+		"n1 and n2 are out": {{Service: "a", Unknown: both}},
+	} {
+		if got := servicesText(Run{Service: "a", Health: health}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestParseReason(t *testing.T) {
+	for stored, want := range map[string][]string{
+		`a has failed; the log of a.service has "Error: x; y" and ends with "^^^"; changed packages: 7; the host is healthy again`: {
+			"a has failed", "a.service: Error: x; y"},
+		`a has failed; the log of a.service ends with "no queue"; no undo of a (a new series; see host.yaml); then b failed`: {
+			"a has failed; then b failed", "a.service: no queue"},
+		`a has failed; the log of a.service has "Error: cut sh...`: {"a has failed", "a.service: Error: cut sh..."},
+		"no package was changed":                                   {"no package was changed"},
+	} {
+		e := parseReason("", stored)
+		if got := append([]string{e.Cause}, e.Logs...); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", stored, got, want)
+		}
+	}
+}
+
+func TestLine(t *testing.T) {
+	for stored, want := range map[string]string{
+		"T n1: claimed":                 "",
+		"T rolling":                     "",
+		"T n1: turn granted, attempt 1": "",
+		"T n1: turn granted, attempt 2": "T n1: attempt 2",
+		"T n1: passed its trial run, commands replayed: 11":          "T n1: passed its trial run",
+		"T n1: undoes 3 packages, because a has failed":              "T n1: undoes 3 packages",
+		"T failed: n1: it died":                                      "T failed",
+		"T n1: warning: port 22 is closed; warning: a route is gone": "T n1: warning: port 22 is closed; warning: a route is gone",
+	} {
+		if got := Line(stored); got != want {
+			t.Errorf("%q is shown as %q, want %q", stored, got, want)
+		}
+	}
+}
+
+// "Unknown" must not read as "no".
+func TestDecode_ReleaseWithoutNeedsOperator(t *testing.T) {
+	for params, want := range map[string]bool{
+		`{"status":"failed"}`:                                       true,
+		`{"status":"failed","needs-operator":false}`:                false,
+		`{"status":"working","waiting-for":{"choices":["wait"]}}`:   false,
+		`{"status":"working","waiting-for":{"choices":["resume"]}}`: true,
+	} {
+		r, err := Decode(json.RawMessage(`{"Params":` + params + `}`))
+		if err != nil || r.NeedsOperator != want {
+			t.Errorf("%s: got %t (error: %v)", params, r.NeedsOperator, err)
+		}
+	}
+}
+
+// The client's released structs are filled from the view's JSON, so the view must keep each of their fields.
+func TestRun_FillsClient(t *testing.T) {
+	for released, view := range map[reflect.Type]reflect.Type{
+		reflect.TypeFor[client.Upgrade]():    reflect.TypeFor[Run](),
+		reflect.TypeFor[client.Node]():       reflect.TypeFor[Node](),
+		reflect.TypeFor[client.WaitingFor](): reflect.TypeFor[WaitingFor](),
+	} {
+		kinds := jsonKinds(view)
+		for name, kind := range jsonKinds(released) {
+			if name != "-" && kinds[name] != kind {
+				t.Errorf("%s has the %s %q, which %s lacks", released, kind, name, view)
+			}
+		}
+	}
+}
+
+func jsonKinds(of reflect.Type) map[string]reflect.Kind {
+	kinds := map[string]reflect.Kind{}
+	for field := range of.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		kinds[name] = field.Type.Kind()
+	}
+	return kinds
+}

@@ -1,0 +1,116 @@
+package runview
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file describes the end of an upgrade or a restart.
+
+func endedUpgrade(r Run) Summary {
+	s := Summary{NeedsYou: r.NeedsOperator, Choices: choicesOf(r), Next: waitText(r.wait())}
+	if why := r.wait().Why; why != "" {
+		s.Evidence = []Evidence{parseReason("", why)}
+	}
+	if r.Outcome == model.OutcomeSoaking && r.wait().Until != "" && offers(s.Choices, "rollback") {
+		s.Next = "Until " + moment(r.wait().Until) + " you can roll it back. Then it completes by itself."
+	}
+	switch {
+	case r.Status == "failed":
+		s.Headline = failedUpgradeText(r)
+		s.Next = sentences(nextAfterFailedUpgrade(r, s.Choices), s.Next)
+	case len(r.Causes) > 0 && r.Causes[0].Kind == CauseMigration:
+		s.failMigration(r, r.Causes[0])
+	case r.FinalState == "" || len(r.FinalState) >= HeadlineLimit:
+		s.Headline = headline(r.subject() + " has finished.")
+		if r.FinalState != "" {
+			s.Notes = []Note{{Text: r.FinalState}}
+		}
+	case r.Completed && !r.Restart:
+		s.Headline = headline(sentences(r.FinalState, "the upgrade is completed"), sentence(r.FinalState))
+	default:
+		s.Headline = sentence(r.FinalState)
+	}
+	return s
+}
+
+func failedUpgradeText(r Run) string {
+	from, _ := r.Versions()
+	back := " was rolled back"
+	if from != "" {
+		back += " to " + from
+	}
+	switch {
+	case r.Outcome == model.OutcomeStopped:
+		return stoppedText(r)
+	case r.RollBack == model.BackFailed:
+		return headline("The rollback of " + r.product() + " has failed.")
+	case r.RollBack == model.BackDone && r.AskedBy != "":
+		return headline(r.product()+back+", as "+r.AskedBy+" asked.", r.product()+back+".")
+	case r.RollBack == model.BackDone:
+		return headline(r.subject()+" failed, and"+back+".", "The upgrade failed, and was rolled back.")
+	}
+	failed := r.failedNodes()
+	if len(failed) == 0 {
+		return headline(r.subject() + " has failed.")
+	}
+	text := r.subject() + " failed on " + list(names(failed))
+	if len(r.At(model.StepReverted)) == len(failed) {
+		text += ", and was reverted there"
+	}
+	return headline(sentences(text, othersText(r, failed)), sentence(text), r.subject()+" has failed.")
+}
+
+// offers reports whether a subcommand of `theseus system upgrade` is among the choices.
+func offers(choices []Choice, verb string) bool {
+	return slices.ContainsFunc(choices, func(c Choice) bool { return c.Command == kind.CommandFor("", verb) })
+}
+
+func nextAfterFailedUpgrade(r Run, choices []Choice) string {
+	reverted := r.At(model.StepReverted)
+	ahead := r.At(model.StepDone)
+	switch {
+	case !r.NeedsOperator:
+		return ""
+	case len(r.At(model.StepFailed)) > 0:
+		return "Repair " + list(names(r.At(model.StepFailed))) + ", then choose one of these commands."
+	case len(ahead) > 0 && offers(choices, "rollback"):
+		return "Two versions run now. Roll the upgrade back, or remove the cause and try again."
+	case len(reverted) > 0 && len(ahead) == 0 && r.allHealthy():
+		return "Nothing needs a repair. Replace the package, or remove the cause and try again."
+	}
+	return "Remove the cause, then try again."
+}
+
+func stoppedText(r Run) string {
+	done := share(len(r.At(model.StepDone)), len(r.Nodes), r.Unit())
+	if r.AskedBy == "" {
+		return headline(r.subject() + " was stopped after " + done + ".")
+	}
+	return headline(r.subject()+" was stopped by "+r.AskedBy+" after "+done+".", r.subject()+" was stopped.")
+}
+
+// failedNodes returns the members whose own turns have failed. One that was reverted on request has no reason.
+func (r Run) failedNodes() (failed []Node) {
+	for _, n := range r.At(model.StepFailed, model.StepReverted, model.StepReverting) {
+		if n.At(model.StepFailed) || n.Reason != "" {
+			failed = append(failed, n)
+		}
+	}
+	return failed
+}
+
+// othersText says whether the members other than the failed ones have changed, or returns "" if there are none.
+func othersText(r Run, failed []Node) string {
+	done := r.At(model.StepDone)
+	untouched := r.At(model.StepWaiting, model.StepSkipped, model.StepExcluded)
+	switch {
+	case len(done) > 0:
+		return agree(names(done), "was", "were") + " done before"
+	case len(untouched) > 0 && len(untouched)+len(failed) == len(r.Nodes) && len(r.Passes) <= 1:
+		return "no other " + r.Unit() + " was changed"
+	}
+	return ""
+}

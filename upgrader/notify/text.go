@@ -1,0 +1,42 @@
+package notify
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+// withText gives a new message its text, unless it has one. That reads large records, so it is not done for each message
+// that is due.
+func (s *Sender) withText(p ledger.Picture, n model.Notice) (model.Notice, error) {
+	runs := slices.Concat(p.Runs(), s.past)
+	i := slices.IndexFunc(runs, func(u *model.Upgrade) bool { return u != nil && u.RunID() == n.About.Upgrade })
+	if n.Text != "" || i < 0 {
+		return n, nil
+	}
+	err := s.Records.View(func(v *fsm.View) (err error) {
+		if p.Troubles, err = v.Troubles(); err != nil {
+			return err
+		}
+		p.LeftOut, err = ledger.ReadLeftOut(v, runs[i])
+		return err
+	})
+	n.Text = textOf(p, runs[i])
+	return n, err
+}
+
+// textOf returns the summary of a run, which may be from the history.
+func textOf(p ledger.Picture, u *model.Upgrade) string {
+	var run runview.Run
+	if slices.Contains(p.Runs(), u) {
+		run = report.View(p.For(u))
+	} else {
+		run = report.PastView(p, *u)
+	}
+	return runview.Summarize(run).Text() + "\nRun: " + target.Short(u.ID) + ", " + subject(u)
+}
