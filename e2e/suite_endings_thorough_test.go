@@ -88,6 +88,8 @@ func TestEndings_Stack(t *testing.T) {
 	l := stack.hostLab
 	staging, last := l.host("n2"), l.host("n3")
 	l.theseus(0, "host label n2 env=staging")
+	window := time.Now().UTC().AddDate(0, 0, 3).Format("Mon") + " 02:00-05:00 UTC" // it does not open during the test
+	l.begin(l.Hosts[0], "host", "schedule", window, "--first", "env=staging", "--bake", "144h")(0)
 	l.onEach("echo BALANCER_SECONDS=1 | install -m 600 /dev/stdin /etc/theseus/services/patroni.env")
 	t.Logf("Debian offers %d updates", must[int](t)(stack.stack.OfferUpdates(testContext(t))))
 	check(t, l.apt.Rebuild(testContext(t), "libpq5", "a", `LC_ALL=C sed -i s/PQconnectdb/PQconnectXX/g usr/lib/*/libpq.so.5.*`))
@@ -119,7 +121,7 @@ func TestEndings_Stack(t *testing.T) {
 	l.wantEnding("blackout")
 
 	l.theseus(0, "blackout remove holidays")
-	wait(0)
+	wantWords(t, wait(0), "2 updates left out") // haproxy, and the three packages of PostgreSQL
 	l.wantEnding("patched")
 
 	l.begin(l.Hosts[0], "host", "reboot", last.Name, "--yes", "--deadline", "2m", "--max-wait", "1h")

@@ -52,11 +52,13 @@ func hostResult(r Run, n Node) string {
 	case n.At(model.StepWaiting) && r.Ended():
 		return "not changed"
 	case n.Overdue:
-		return "has not returned: " + hostrun.Describe(w)
+		return "silent since it was " + StepWord(n)
+	case n.At(model.StepSkipped):
+		return "had nothing to do"
 	case n.Host == nil:
 		return StepWord(n)
 	case n.At(model.StepWaiting):
-		return "waiting, not changed yet; planned: " + plannedWork(w)
+		return "not changed yet; planned: " + plannedWork(w)
 	}
 	return StepWord(n) + ": " + plannedWork(w)
 }
@@ -93,7 +95,7 @@ func failedWork(r Run, n Node) string {
 	w := n.work()
 	switch {
 	case givenUp(n):
-		return "given up while " + string(w.Stage)
+		return "given up"
 	case n.Withdrawn:
 		return "an operator has undone the patch"
 	case !r.Hosts.Patch:

@@ -29,6 +29,11 @@ func endedHostRun(r Run) Summary {
 	if r.Outcome != model.OutcomeStopped && r.Status == "failed" {
 		s.Next = nextAfterFailure(r, failed)
 	}
+	for _, n := range failed {
+		if givenUp(n) && needsRepair(n) && !r.Past {
+			s.Choices = append(s.Choices, Choice{"theseus system ha remove " + n.Name, "only if it is gone for good"})
+		}
+	}
 	if !slices.ContainsFunc(failed, needsRepair) {
 		s.Choices = resumeFirst(s.Choices)
 	}
@@ -36,7 +41,7 @@ func endedHostRun(r Run) Summary {
 	return s
 }
 
-// resumeFirst puts the usual next step before an undo of the good updates.
+// resumeFirst moves the choice to resume a run to the front.
 func resumeFirst(choices []Choice) []Choice {
 	i := slices.IndexFunc(choices, func(c Choice) bool { return strings.HasPrefix(c.Command, "theseus run resume ") })
 	if i < 0 {
@@ -54,7 +59,16 @@ func finishedHostsText(r Run, leftOut []LeftOut) string {
 			installed = append(installed, sourcesOf(w, packageNames(w.Packages))...)
 		}
 	}
-	hosts := share(len(changed), len(r.Nodes)+len(r.Omitted), "host")
+	missed := len(r.Omitted)
+	for _, n := range r.Nodes {
+		if !n.At(model.StepDone, model.StepSkipped) || n.work().LeftBehind {
+			missed++
+		}
+	}
+	hosts := model.Counted(len(changed), "host")
+	if missed > 0 {
+		hosts = share(len(changed), len(r.Nodes)+len(r.Omitted), "host")
+	}
 	updates := model.Counted(countDistinct(installed), updateNoun(r))
 	var rest string
 	if n := countLeftOut(leftOut); n > 0 {
@@ -161,7 +175,7 @@ func nextAfterFailure(r Run, failed []Node) string {
 	case r.Past:
 		return ""
 	case len(ill) > 0 && givenUp(ill[0]):
-		return "Bring " + list(names(ill)) + " back, or remove it from the cluster."
+		return "Bring " + list(names(ill)) + " back, then resume or stop the run."
 	case len(ill) > 0 && r.Hosts.Undo:
 		return "Repair " + list(names(ill)) + ", then resume the undo. If its service only lacks a quorum, resume at once."
 	case len(ill) > 0 && r.NeedsOperator:

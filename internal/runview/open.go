@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
@@ -96,7 +97,7 @@ func (s *Summary) explain(r Run, c Cause) bool {
 	case CauseLost:
 		s.Headline = headline(agree(c.Hosts, "has not returned from its turn", "have not returned from their turns")+
 			", so "+lower(r.subject())+" waits.", "A host has not returned from its turn.")
-		s.Next = "Bring " + list(c.Hosts) + " back, and the run goes on by itself."
+		s.Next = "Bring " + list(c.Hosts) + " back, and the run goes on by itself. Give up only if that is impossible."
 		s.Choices = commandsOf(r)
 		s.NeedsYou = true
 	case CausePaused:
@@ -108,10 +109,11 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Next = cmp.Or(sentence(thenText(r.wait())), waitText(r.wait()))
 	case CauseFirstDown:
 		s.pauseBake(r, c, agree(c.Hosts, "does not answer", "do not answer"))
-		s.Next = "Bring " + list(c.Hosts) + " back, and the bake goes on by itself."
+		s.Next = "The bake goes on by itself once the host is back. If it stays down, start it."
 	case CauseFirstIll:
 		s.pauseBake(r, c, agree(c.Hosts, "is", "are")+" not known to be well")
 		s.Next = "The bake goes on by itself once the cause below has ended."
+		s.Evidence = []Evidence{parseReason("", c.Detail)}
 	case CauseApproval:
 		s.Headline = headline(r.subject() + " has passed its bake, and waits for your approval.")
 		s.Next = "Review the updates. " + agree(c.Hosts, "gets", "get") + " them once you approve."
@@ -137,7 +139,7 @@ func (s *Summary) explain(r Run, c Cause) bool {
 
 func (s *Summary) pauseBake(r Run, c Cause, why string) {
 	s.Headline = headline(why+", so the bake of "+lower(r.subject())+" is paused at "+c.Baked+".", "The bake is paused at "+c.Baked+".")
-	s.Evidence = []Evidence{parseReason("", c.Detail)}
+	s.dropPause(r)
 }
 
 func (s *Summary) failMigration(r Run, c Cause) {
@@ -162,12 +164,19 @@ func windowText(r Run) string {
 	return " in the window " + r.Window
 }
 
-// offerIgnore describes the choice that lifts a hold.
+// offerIgnore describes the choice that lifts a hold, and puts it first.
 func (s *Summary) offerIgnore(r Run, finding, effect string) {
-	command := "theseus run resume " + target.Short(r.ID) + " --ignore " + finding
+	command := kind.CommandFor(r.ID, "resume") + " --ignore " + finding
 	if i := slices.IndexFunc(s.Choices, func(c Choice) bool { return c.Command == command }); i >= 0 {
 		s.Choices[i].Effect = effect
 	}
+	s.Choices = resumeFirst(s.Choices)
+	s.dropPause(r)
+}
+
+// dropPause leaves out the choice to pause a run that stands still already.
+func (s *Summary) dropPause(r Run) {
+	s.Choices = slices.DeleteFunc(s.Choices, func(c Choice) bool { return c.Command == kind.CommandFor(r.ID, "pause") })
 }
 
 // addLaterWaits names the causes that remain when the first has ended.

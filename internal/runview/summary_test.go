@@ -45,7 +45,7 @@ func TestSummarize_FailedPatch(t *testing.T) {
 			[]string{"The patch failed on n2, and was not undone.", "no undo of libpq5 (a new series)", "still has libpq5 1 -> 2, jq 1 -> 2"}},
 		{"in the bake", "during the bake: " + ill, func(*model.HostWork) {}, []string{"The patch failed in its bake on n2, and was not undone."}},
 		{"given up", "given up by eve", func(w *model.HostWork) { w.Stage = model.HostRebooting },
-			[]string{"because n2 did not return from its turn", "Bring n2 back", "given up while rebooting"}},
+			[]string{"because n2 did not return from its turn", "Bring n2 back", "theseus system ha remove n2"}},
 		{"unchanged", "apt is locked", func(w *model.HostWork) { w.Packages = nil }, []string{"failed on n2 without changing a package"}},
 	} {
 		text := Summarize(failedPatch(c.reason, c.change)).Text()

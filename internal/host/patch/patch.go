@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -105,6 +106,15 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 	return f, err
 }
 
+// withLeftOut returns the changes of f, and one with only a name for each package that it leaves out.
+func withLeftOut(f host.Frozen) []model.PackageChange {
+	all := slices.Clone(f.Packages)
+	for _, name := range f.LeftOut {
+		all = append(all, model.PackageChange{Name: name})
+	}
+	return all
+}
+
 // freeze fills p, in place of the directories in ended.
 func freeze(ctx context.Context, p pkgmgr.Patch, c system.Config, run string, ended []string, resolve resolver) (f host.Frozen, err error) {
 	if installing, err := installer.Running(ctx, ""); err != nil || installing {
@@ -127,7 +137,7 @@ func freeze(ctx context.Context, p pkgmgr.Patch, c system.Config, run string, en
 		err = download(ctx, p, f.Packages)
 	}
 	if err == nil {
-		f.Sources, err = p.Sources(ctx, f.Packages)
+		f.Sources, err = p.Sources(ctx, withLeftOut(f))
 	}
 	if err == nil && !p.IsUndo() {
 		f.Fixes = frozenFixes(ctx, p, c, f.Packages, run == "")

@@ -154,7 +154,8 @@ func (s screen) writeRun(w io.Writer) {
 	if r.Status == "finished" {
 		status = append(status, string(r.Outcome))
 	}
-	if wait := r.WaitingFor; wait != nil && r.Status == "working" && wait.Since != "" {
+	timed := r.Status == "working" && len(r.Causes) == 0 // a bake and a hold have no step of their own
+	if wait := r.WaitingFor; timed && wait != nil && wait.Since != "" {
 		status = append(status, "in this step since "+RelativeTime(wait.Since))
 	}
 	table.Row(w, "status", table.OrDash(status...))
