@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/model"
@@ -19,11 +20,11 @@ import (
 
 var freeze = flag.Bool("freeze", false, "add this build's commands and fields to "+formsFile+" and "+fieldLevelsFile)
 
-// formsFile lists every released command with its protocol level, and every released field
-// of a command or record.
+// formsFile lists every released command with its protocol level, and the released fields
+// of the commands and of storedRecords.
 const formsFile = "testdata/forms.txt"
 
-// storedRecords are the types that View.Check reads.
+// storedRecords are the types of records. The next release freezes the fields of one that is added here.
 func storedRecords() map[string]reflect.Type {
 	return map[string]reflect.Type{
 		"act": reflect.TypeFor[actRecord](), "authorities": reflect.TypeFor[model.Authorities](), "backup": reflect.TypeFor[model.Backup](),
@@ -40,6 +41,18 @@ func storedRecords() map[string]reflect.Type {
 		"host-proof":        reflect.TypeFor[proof.Host](),
 		"schedule-progress": reflect.TypeFor[ScheduleProgress](), "restore-gap": reflect.TypeFor[model.RestoreGap](),
 		"kept-labels": reflect.TypeFor[keptLabels](), "setting": reflect.TypeFor[backupfile.Setting](),
+
+		"alert-server":     reflect.TypeFor[model.AlertServer](),
+		"approval":         reflect.TypeFor[proof.Approval](),
+		"audit":            reflect.TypeFor[model.Act](),
+		"holds":            reflect.TypeFor[hold.Record](),
+		"migration-record": reflect.TypeFor[model.MigrationRecord](),
+		"owed-migration":   reflect.TypeFor[model.OwedMigration](),
+		"preparation":      reflect.TypeFor[model.Preparation](),
+		"run-head":         reflect.TypeFor[runHead](),
+		"run-line":         reflect.TypeFor[runLine](),
+		"run-updates":      reflect.TypeFor[runUpdates](),
+		"service-data":     reflect.TypeFor[model.ServiceData](),
 	}
 }
 
