@@ -123,18 +123,18 @@ func addLaterOptions(t *testing.T) map[string]string {
 	table := runoption.Table
 	t.Cleanup(func() { runoption.Table = table })
 	runoption.Table = slices.Concat(table, []runoption.Option{
-		{Name: "coolDown", Flag: "cool-down", Type: runoption.Duration, Most: 24 * time.Hour, Level: 12},
-		{Name: "quiet", Flag: "quiet", Type: runoption.Switch, Level: 12},
-		{Name: "tags", Flag: "tags", Type: runoption.List, Level: 12},
+		{Name: "aTime", Flag: "a-time", Type: runoption.Duration, Most: 24 * time.Hour, Level: 12},
+		{Name: "aSwitch", Flag: "a-switch", Type: runoption.Switch, Level: 12},
+		{Name: "aList", Flag: "a-list", Type: runoption.List, Level: 12},
 	})
-	return map[string]string{"coolDown": "1h", "quiet": "true", "tags": "a,b"}
+	return map[string]string{"aTime": "1h", "aSwitch": "true", "aList": "a,b"}
 }
 
 func TestLaterOption_NeedsNoField(t *testing.T) {
 	more := addLaterOptions(t)
 	var schedule model.PatchOptions
 	runoption.Of(&client.RunOptions{More: more, On: "n1"}).Fill(&schedule)
-	const flags = "--cool-down 1h --on n1 --quiet --tags a,b"
+	const flags = "--a-list a,b --a-switch --a-time 1h --on n1"
 	if got := hostrun.ScheduleFlags(model.PatchSchedule{Options: &schedule}); got != flags {
 		t.Errorf("the schedule has %s", got)
 	}
@@ -149,9 +149,9 @@ func TestLaterOption_NeedsNoField(t *testing.T) {
 func TestLaterOption_Refusals(t *testing.T) {
 	addLaterOptions(t)
 	for more, want := range map[string]string{
-		`{"coolDown":"2d"}`: `run option coolDown: "2d" is not a time from 0s to 1 day`,
-		`{"quiet":"yes"}`:   `run option quiet: "yes" is not valid: write true`,
-		`{"tags":""}`:       "run option tags: it is empty",
+		`{"aTime":"2d"}`:    `run option aTime: "2d" is not a time from 0s to 1 day`,
+		`{"aSwitch":"yes"}`: `run option aSwitch: "yes" is not valid: write true`,
+		`{"aList":""}`:      "run option aList: it is empty",
 		`{"speed":"1"}`:     `unknown field "speed" in more`,
 		`{"first":"n1"}`:    `unknown field "first" in more`, // a schedule's guards read only the field
 	} {

@@ -30,9 +30,12 @@ func Check(o runoption.Option, text string) error {
 			return fmt.Errorf("%.40q is not a whole number from 0", text)
 		}
 	case runoption.Duration:
-		if d, err := timetext.Duration(text); err != nil || d < o.Least || d > o.Most {
-			return fmt.Errorf("%.40q is not a time from %s to %s: write it as 72h, 5m or 90s",
-				text, timetext.Span(o.Least), inDays(o.Most))
+		d, err := timetext.Duration(text)
+		if err != nil {
+			return fmt.Errorf("%.40q is not a duration: write it as 72h, 5m or 90s", text)
+		}
+		if d < o.Least || d > o.Most {
+			return fmt.Errorf("%.40q is not a time from %s to %s", text, timetext.Span(o.Least), inDays(o.Most))
 		}
 	case runoption.Count:
 		if why := manifest.WrongUnavailable(text); why != "" {

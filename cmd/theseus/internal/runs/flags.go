@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/runoption/optiontext"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -103,6 +104,9 @@ func checkedValues(f *pflag.FlagSet, options []runoption.Option) (runoption.Valu
 		case o.Type == runoption.Waiver:
 			values[o.Name] = []string{"none"}
 		default:
+			if o.Type == runoption.Duration {
+				text = timetext.InHours(text)
+			}
 			if err := optiontext.Check(o, text); err != nil {
 				return nil, fmt.Errorf("--%s %w", o.Flag, err)
 			}
