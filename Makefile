@@ -18,6 +18,7 @@
 # make bench-scale  how costs grow with the number of members, and a patch of 24 hosts beside playbooks
 # make lint         gofmt, vet, staticcheck, and apidiff against the oldest and the newest release
 # make lint-workflows  actionlint on .github/workflows; without actionlint, micromamba gets it from conda-forge
+# make vulncheck       [VULNDB=url]: govulncheck on both programs; no other target runs it
 # make patch-machine   DISPOSABLE=1 [IMAGE=name]: as root, Theseus installs the real updates of this machine, or of a container of podman
 # make draft-release   VERSION=x.y.z: an unsigned release, as a draft on GitHub for the tag vx.y.z; needs gh
 

@@ -1,6 +1,6 @@
 # Chaos, fuzzers, mutants, screenshots, benchmarks and linters.
 
-.PHONY: chaos fuzz mutants screenshots bench bench-scale lint lint-workflows
+.PHONY: chaos fuzz mutants screenshots bench bench-scale lint lint-workflows vulncheck
 
 # Download the modules first: chaos has no network inside its namespaces.
 chaos: packages
@@ -44,6 +44,11 @@ lint:
 	$(GO) vet -tags era,fault,thorough $$($(tagged))
 	$(STATICCHECK) ./...
 	$(GO) run ./e2e/released/apicheck $(APIDIFF)
+
+# No other target depends on this one: its result changes with the database, and with the machine's release of Go.
+GOVULNCHECK ?= $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.10.0
+vulncheck:
+	$(GOVULNCHECK) $(VULNDB:%=-db %) ./cmd/...
 
 ACTIONLINT ?= $(or $(shell command -v actionlint),.build/actionlint/bin/actionlint)
 lint-workflows: $(filter .build/%,$(ACTIONLINT))

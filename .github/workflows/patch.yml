@@ -1,4 +1,5 @@
 # On the systems that the tests do not boot, Theseus installs the real updates, and takes a failing package back.
+# The programs are also checked for flaws that have become known since the last week.
 name: patch
 
 on:
@@ -29,3 +30,13 @@ jobs:
       - uses: actions/setup-go@v6
         with: {go-version: "1.26"}
       - run: sudo env "PATH=$PATH" make patch-machine ${{ matrix.machine }}
+
+  vulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", check-latest: true}
+      - run: make vulncheck

@@ -17,6 +17,7 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6
         with: {go-version: "1.26", check-latest: true, cache: false}
+      - run: make vulncheck
       - run: make draft-release VERSION="${GITHUB_REF_NAME#v}"
         env:
           GH_TOKEN: ${{ github.token }}
