@@ -1,5 +1,3 @@
-//go:build thorough
-
 package e2e
 
 import (

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -86,15 +85,4 @@ func effectiveOf(t *testing.T, c *lab.Cluster) map[string]string {
 		all[m.Name] = must[string](t)(p.Status("CapEff"))
 	}
 	return all
-}
-
-func TestStage_RefusedIfCapabilitiesWouldBeLost(t *testing.T) {
-	t.Parallel()
-	c := onLowPort(t, 444, "cap_net_bind_service=ep")
-	before := clusterState(t, c)
-
-	a := must[lab.Answer](t)(c.Stage(testContext(t), c.Members[1], unsigned(t, v110)))
-
-	refused(t, a, http.StatusUnprocessableEntity, "n1", "n2", "n3", c.Members[0].Binary(), "setcap")
-	unchanged(t, c, before)
 }

@@ -213,3 +213,48 @@ func TestMigration_EndedByRollback(t *testing.T) {
 
 // fast is a rate at which a migration takes a second or two.
 var fast = fmt.Sprint(allItems)
+
+// A migration that is unstaged half done stays on record, until its old package has run it.
+func TestMigration_UnstagedHalfDone(t *testing.T) {
+	t.Parallel()
+	const unfinished = "the migration form of 1.1.0 is unfinished"
+	m := newMigrator(t, single)
+	m.exits(0, []string{"profiles", "create", "ran"})
+	m.exits(0, []string{"profiles", "create", "fail-form"})
+	withForm, patch := m.pack("1.1.0", "", "form:migrate", "drop:contract"), m.pack("1.1.1", "")
+
+	m.exits(0, upgradeArgs("stage", withForm))
+	m.exits(0, atOnce("start"))
+	m.await("the third failure", func(s lab.Status) bool { return s.NeedsOperator && s.Status == "working" })
+	m.exits(0, upgradeArgs("unstage"))
+	check(t, lab.Until(testContext(t), "the upgrade to be deleted", func() (bool, error) {
+		a, err := m.c.Do(testContext(t), m.c.Members[0], get(lab.StatusPath))
+		return a.Status == 404, err
+	}))
+	m.exits(6, upgradeArgs("verify"), unfinished, "upgrade with the package of 1.1.0")
+
+	m.exits(6, atOnce(patch), unfinished, "1.1.1 needs it")
+	m.exits(0, atOnce(patch, "--ignore", "migrations"))
+	m.awaitCompletion()
+	m.exits(6, upgradeArgs("verify"), unfinished, "stage the package of 1.1.0", "theseus jobs run form")
+	m.exits(0, upgradeArgs("status"), unfinished)
+	m.exits(0, []string{"status", "-o", "table"}, unfinished)
+
+	m.exits(0, []string{"profiles", "destroy", "fail-form"})
+	m.exits(0, upgradeArgs("stage", withForm))
+	m.exits(0, upgradeArgs("status"), "staged only for its migrations", "theseus jobs run form")
+	m.exits(6, atOnce("start"), "staged only for its migrations")
+	m.exits(6, []string{"jobs", "run", "drop"}, "drop is not due", "theseus jobs run form")
+	m.exits(0, []string{"jobs", "run", "form", "--follow"})
+	m.exits(6, upgradeArgs("verify"), "the migration drop of 1.1.0 has not run")
+	m.exits(0, []string{"jobs", "run", "drop", "--follow"})
+	m.ran(`{"drop":"1.1.0","form":"1.1.0"}`)
+	m.exits(0, upgradeArgs("progress"), "state done", "theseus system upgrade unstage")
+	m.exits(0, upgradeArgs("unstage"))
+	m.exits(0, upgradeArgs("verify"), "1.1.1")
+
+	needy := m.pack("1.2.0", "requires:\n  migrations: {form: 1.1.0, size: 1.1.2}\n")
+	if out := m.exits(6, atOnce(needy), "the migration size of 1.1.2 has not run"); strings.Contains(out, "migration form") {
+		t.Errorf("the data has had the migration form: %s", out)
+	}
+}

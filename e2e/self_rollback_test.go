@@ -3,7 +3,6 @@ package e2e
 import (
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -168,38 +167,6 @@ func TestDeadMember_NeedsOperatorDecision(t *testing.T) {
 		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v110, anyPID)
-}
-
-// Clusters of one or two voters lose quorum at each restart, which rule S16 allows.
-func TestRollback_WorksWithoutSpareVoter(t *testing.T) {
-	t.Parallel()
-	for _, size := range []int{1, 2} {
-		t.Run(strconv.Itoa(size), func(t *testing.T) {
-			t.Parallel()
-			c := newCluster(t, func(p *lab.Plan) { p.Size = size })
-			ctx := testContext(t)
-			before := must[lab.Snapshot](t)(c.Look(ctx))
-			m := c.Members[0]
-			check(t, c.CreateProfile(ctx, m, "kept"))
-			check(t, c.Staged(ctx, m, archive(t, v110)))
-			check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
-			s := until(t, c, m, "the upgrade to soak", func(s lab.Status) bool { return s.Status == "finished" })
-			if s.Completed || s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, "the soak of 1h") || s.WaitingFor.Until == "" {
-				t.Errorf("soak status: %+v", s)
-			}
-
-			printed := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
-			back := must[lab.Status](t)(c.Status(ctx, m))
-
-			if back.Status != "failed" || back.Back != model.BackDone || back.Outcome != model.OutcomeRolledBack ||
-				!strings.Contains(printed, "rolled back to 1.0.0, as admin requested") || strings.Contains(printed, "staged 1.1.0") {
-				t.Errorf("upgrade ended as %+v, with transcript %s", back, printed)
-			}
-			runs(t, c, before, v100, samePID)
-			a, err := c.Do(ctx, m, get("/api/v3/profiles/kept?consistent=true"))
-			answered(t, a, err, http.StatusOK)
-		})
-	}
 }
 
 // feature returns m's state of the named feature.

@@ -40,3 +40,24 @@ func TestUnstage_DuringRollout(t *testing.T) {
 		check(t, lab.Until(ctx, m.Name+" to drop the archive", func() (bool, error) { return len(archives(t, m)) == 0, nil }))
 	}
 }
+
+func TestUpgrade_AllMembersKilled(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	before := must[lab.Snapshot](t)(c.Look(ctx))
+	m := followers(t, c)[0]
+	check(t, c.Staged(ctx, m, archive(t, v110)))
+	check(t, c.Run(ctx, m, quick))
+	check(t, lab.Until(ctx, "a member to be on probation", func() (bool, error) { return c.AnyInStep(ctx, m, model.StepProbation) }))
+
+	check(t, c.Stop(ctx))
+	for _, m := range c.Members {
+		check(t, m.Start())
+	}
+
+	if end := followed(t, c); end.Status != string(model.PhaseFinished) {
+		t.Errorf("the upgrade ended %+v", end)
+	}
+	runs(t, c, before, v110, anyPID)
+}

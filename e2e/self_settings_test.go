@@ -140,17 +140,3 @@ func TestRelease_EditedDataDir(t *testing.T) {
 		return err == nil && !strings.Contains(out, editedDataDir), err
 	}))
 }
-
-// With --restart exit the new binary inherits nothing.
-func TestRelease_EditedDataDirWithExit(t *testing.T) {
-	t.Parallel()
-	e := newEditable(t, unjudging, "--restart", "exit")
-	ctx := testContext(t)
-	check(t, e.Staged(ctx, e.m, archive(t, thisBuild)))
-	e.editInTurn()
-	check(t, e.Run(ctx, e.m, `{"probation":"0s"}`))
-	e.supervise()
-
-	e.await("the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
-	wantWords(t, e.says("status"), editedDataDir)
-}

@@ -3,9 +3,12 @@
 package e2e
 
 import (
+	"bytes"
 	"net/http"
 	"syscall"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/e2e/lab"
 )
@@ -63,4 +66,41 @@ func TestRun_RefusedIfBinaryDirBecameUnwritable(t *testing.T) {
 
 	refused(t, a, http.StatusConflict, m.Name, m.Bin())
 	unchanged(t, c, before)
+}
+
+func TestStage_ThroughEachMember(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	before := clusterState(t, c)
+	for i, m := range c.Members {
+		other := c.Members[(i+1)%len(c.Members)]
+		a, err := c.Stage(ctx, m, archive(t, v110))
+		answered(t, a, err, http.StatusCreated)
+		want := `"Path":"` + must[string](t)(lab.FileImage(archive(t, v110))) + `"`
+		if !bytes.Contains(a.Body, []byte(want)) {
+			t.Errorf("stage through %s answers %s, without %s", m.Name, a.Body, want)
+		}
+
+		again, err := c.Stage(ctx, other, archive(t, v110))
+		answered(t, again, err, http.StatusOK)
+		if diff := cmp.Diff(string(a.Body), string(again.Body)); diff != "" {
+			t.Errorf("the same archive again is another: %s", diff)
+		}
+		second, err := c.Stage(ctx, other, archive(t, lab.Build{Version: "1.0.1"}))
+		check(t, err)
+		refused(t, second, http.StatusConflict, "staged", "unstage")
+		for _, n := range c.Members {
+			s := must[lab.Status](t)(c.UpToDate(ctx, n))
+			if s.Status != "staged" || s.To != "1.1.0" {
+				t.Errorf("%s shows %+v", n.Name, s)
+			}
+		}
+
+		a, err = c.Unstage(ctx, other)
+		answered(t, a, err, http.StatusOK)
+		check(t, lab.Until(ctx, "every member to look as before", func() (bool, error) {
+			return cmp.Equal(before, clusterState(t, c)), nil
+		}))
+	}
 }

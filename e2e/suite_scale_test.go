@@ -22,3 +22,6 @@ const (
 
 // quickstartEnv shortens the probation of the quickstart's upgrades with the CLI.
 var quickstartEnv = []string{"THESEUS_PROBATION=1s"}
+
+// powerCutGates are the steps of a patch at which a host loses its power.
+var powerCutGates = []string{"postinst"}

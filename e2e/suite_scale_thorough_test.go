@@ -21,3 +21,5 @@ const (
 
 // quickstartEnv is empty: the quickstart runs with its defaults.
 var quickstartEnv []string
+
+var powerCutGates = []string{"drain", "preinst", "postinst", "reboot", "undrain"}

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	yearSeeds = flag.Int("years", 1, "the number of seeds with a schedule that is left alone")
+	yearSeeds = flag.Int("years", 4, "the number of seeds with a schedule that is left alone")
 	firstYear = flag.Int("first-year", 1, "the first of those seeds")
 	yearWeeks = flag.Int("weeks", 13, "the length of each of those years")
 	yearTwice = flag.Bool("twice", false, "play each of those years twice, and compare the traces")
