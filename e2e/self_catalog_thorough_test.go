@@ -3,11 +3,14 @@
 package e2e
 
 import (
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -48,4 +51,44 @@ func TestCatalog_ResumeDownload(t *testing.T) {
 func fileSize(t *testing.T, path string) int64 {
 	t.Helper()
 	return must[os.FileInfo](t)(os.Stat(path)).Size()
+}
+
+// stallingServer is a server that sends half of the first package requested, and then stalls until the client
+// disconnects. It counts the package bytes sent.
+type stallingServer struct {
+	files http.Handler
+	half  int64
+	begun atomic.Bool
+	sent  atomic.Int64
+}
+
+func (h *stallingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !strings.HasSuffix(r.URL.Path, ".zip") {
+		h.files.ServeHTTP(w, r)
+		return
+	}
+	left := int64(math.MaxInt64)
+	if h.begun.CompareAndSwap(false, true) {
+		left = h.half
+	}
+	h.files.ServeHTTP(&measured{w, r, left, &h.sent}, r)
+}
+
+type measured struct {
+	http.ResponseWriter
+	r    *http.Request
+	left int64 // bytes until it stalls
+	sent *atomic.Int64
+}
+
+func (c *measured) Write(b []byte) (int, error) {
+	n, err := c.ResponseWriter.Write(b[:min(int64(len(b)), c.left)])
+	c.left -= int64(n)
+	c.sent.Add(int64(n))
+	if err == nil && n < len(b) {
+		http.NewResponseController(c.ResponseWriter).Flush()
+		<-c.r.Context().Done()
+		err = c.r.Context().Err()
+	}
+	return n, err
 }

@@ -71,15 +71,6 @@ func (e editable) await(what string, fits func(lab.Status) bool) (s lab.Status) 
 	return s
 }
 
-// supervise starts the member once it has exited, as a supervisor would.
-func (e editable) supervise() {
-	check(e.t, lab.Until(testContext(e.t), "the member to exit", func() (bool, error) {
-		_, runs := e.m.Daemon()
-		return !runs, nil
-	}))
-	check(e.t, e.m.Start())
-}
-
 // says returns the output and the error of a subcommand of `theseus system upgrade`.
 func (e editable) says(args ...string) string {
 	out, err := e.CLI(testContext(e.t), e.m, append([]string{"system", "upgrade"}, args...)...)

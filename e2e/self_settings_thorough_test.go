@@ -104,3 +104,12 @@ func TestRelease_EditedDataDirWithExit(t *testing.T) {
 	e.await("the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
 	wantWords(t, e.says("status"), editedDataDir)
 }
+
+// supervise starts the member once it has exited, as a supervisor would.
+func (e editable) supervise() {
+	check(e.t, lab.Until(testContext(e.t), "the member to exit", func() (bool, error) {
+		_, runs := e.m.Daemon()
+		return !runs, nil
+	}))
+	check(e.t, e.m.Start())
+}
