@@ -69,7 +69,7 @@ type Run struct {
 	Hosts      *model.HostRun   `json:"hosts,omitzero"`
 	Omitted    []string         `json:"omitted,omitzero"` // the names of the hosts that were excluded, or were not ready
 	Superseded []string         `json:"superseded,omitzero"`
-	Withheld   []model.Withheld `json:"withheld,omitzero"` // the present entries, once the run has ended
+	Withheld   []model.Withheld `json:"withheld,omitzero"` // see EntriesAmong; set once the run has ended
 
 	Summary *Summary `json:"summary,omitzero"` // set by Profile
 }

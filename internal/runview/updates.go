@@ -77,12 +77,41 @@ func suspectReason(w model.HostWork) string {
 // entryFor returns the newest entry that withholds a package, or nil.
 func (r Run) entryFor(w model.HostWork, name string) (newest *model.Withheld) {
 	for _, entry := range r.Withheld {
-		fits := entry.Package == bareName(name) || entry.Source == sourceOf(w, name)
-		if fits && (newest == nil || entry.At > newest.At) {
+		later := newest == nil || entry.At > newest.At
+		if later && withholds(entry, w, name) {
 			newest = &entry
 		}
 	}
 	return newest
+}
+
+func withholds(entry model.Withheld, w model.HostWork, name string) bool {
+	return entry.Package == bareName(name) || entry.Source == sourceOf(w, name)
+}
+
+// EntriesAmong returns those of the cluster's entries that are about the run's suspects, or the packages that it has left out.
+func (r Run) EntriesAmong(all []model.Withheld) (own []model.Withheld) {
+	names := map[string]bool{}
+	for _, n := range r.Nodes {
+		w := n.work()
+		packages := slices.Clone(w.Withheld)
+		for _, u := range w.NotAdmitted {
+			packages = append(packages, u.Packages...)
+		}
+		if n.At(model.StepFailed) {
+			packages = append(packages, packageNames(hostrun.Suspects(w))...)
+		}
+		for _, name := range packages {
+			names[bareName(name)] = true
+			names[sourceOf(w, name)] = true
+		}
+	}
+	for _, entry := range all {
+		if names[entry.Package] || names[entry.Source] {
+			own = append(own, entry)
+		}
+	}
+	return own
 }
 
 func (r Run) judgedReason(w model.HostWork, u model.JudgedUpdate) string {

@@ -104,9 +104,7 @@ func addHosts(r *runview.Run, p ledger.Picture) {
 	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
 		r.Superseded = up.Bake.Superseded
 	}
-	if r.Ended() && len(p.LeftOut.Withheld) > 0 {
-		r.Withheld = p.LeftOut.Withheld
-	}
+	r.Withheld = r.EntriesAmong(p.LeftOut.Withheld)
 	omitted := slices.Clone(up.Options.Exclude)
 	if r.Hosts.Scheduled != nil {
 		omitted = append(omitted, r.Hosts.Scheduled.LeftOut...)

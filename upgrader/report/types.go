@@ -8,6 +8,12 @@ type (
 	WaitingFor = runview.WaitingFor
 	// Action is an operation that an operator can request now.
 	Action = runview.Action
+	// Past summarizes an ended upgrade for the history list.
+	Past = runview.Past
+	// PastUpgrade holds the details of an ended upgrade.
+	PastUpgrade = runview.PastUpgrade
+	// PastMember is one member's result in an ended upgrade.
+	PastMember = runview.PastMember
 	// PastOptions holds the options of a run.
 	PastOptions = runview.PastOptions
 	// StepTime is the period that a member spent in one step.

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -36,51 +37,27 @@ func wholeID(a *cli.App, c *cobra.Command, id string) (string, error) {
 	if !target.IsShort(id) {
 		return id, nil
 	}
-	var all []HistoryEntry
+	var all []runview.Past
 	err := a.With(c, func(api *client.Client) error {
 		_, err := api.Read(c.Context(), "system/upgrade/history", nil, &all)
 		return err
 	})
-	if i := slices.IndexFunc(all, func(p HistoryEntry) bool { return target.Is(id, p.ID) }); i >= 0 {
+	if i := slices.IndexFunc(all, func(p runview.Past) bool { return target.Is(id, p.ID) }); i >= 0 {
 		id = all[i].ID
 	}
 	return id, err
 }
 
 // outcomeText returns the outcome, or an older server's status.
-func (p HistoryEntry) outcomeText() string { return cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status) }
+func outcomeText(p runview.Past) string { return cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status) }
 
-// HistoryEntry is an upgrade that has ended, as the tables show it.
-type HistoryEntry struct {
-	ID, Service, From, To, Status, By, Started, Ended, Took string
+func pastView(p runview.Past) View { return ViewOf(client.Upgrade{Restart: p.Restart, Hosts: p.Hosts}) }
 
-	Final      string `json:"final-state"`
-	Completed  bool
-	Outcome    model.Outcome
-	AskedBy    string `json:"asked-by"`
-	Restart    bool
-	Hosts      *model.HostRun
-	FromLabel  string `json:"from-label"`
-	ToLabel    string `json:"to-label"`
-	Runs       int
-	Transcript []string
-	Members    []struct {
-		Name, Service, From, Runs, Step, Reason, Claimed, Out string
-		Attempts                                              int
-
-		FromDeb string `json:"from-deb"`
-		RunsDeb string `json:"runs-deb"`
-		Host    *model.HostWork
-	}
-}
-
-func (p HistoryEntry) view() View { return ViewOf(client.Upgrade{Restart: p.Restart, Hosts: p.Hosts}) }
-
-func historyTable(w io.Writer, all []HistoryEntry) {
-	mixed := slices.ContainsFunc(all, func(p HistoryEntry) bool { return !p.view().Traits().Upgrade })
+func historyTable(w io.Writer, all []runview.Past) {
+	mixed := slices.ContainsFunc(all, func(p runview.Past) bool { return !pastView(p).Traits().Upgrade })
 	table.Head(w, "ID", table.WideUnless(mixed, "RUN"), "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
 	for _, p := range all {
-		t := p.view().Traits()
+		t := pastView(p).Traits()
 		from, to := strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), cmp.Or(p.ToLabel, p.To)
 		if !t.Upgrade {
 			to = "-"
@@ -89,19 +66,22 @@ func historyTable(w io.Writer, all []HistoryEntry) {
 			from = "-"
 		}
 		reason := p.Final
+		if !table.Wide(w) {
+			reason = runview.CauseOf(reason)
+		}
 		if !t.Versioned && !table.Wide(w) {
 			reason = table.Cut(reason, 60)
 		}
-		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, reason)
+		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took, p.By, reason)
 	}
 }
 
-func pastTable(w io.Writer, p HistoryEntry) {
+func pastTable(w io.Writer, p runview.PastUpgrade) {
 	table.Row(w, "id", p.ID)
 	table.Optional(w, "service", p.Service)
-	subjectRow(w, p.view().Traits(), versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
+	subjectRow(w, pastView(p.Past).Traits(), versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
 	table.Row(w, "status", client.Standing(p.Status, p.Outcome, p.AskedBy))
-	table.Row(w, "outcome", p.outcomeText())
+	table.Row(w, "outcome", outcomeText(p.Past))
 	table.Row(w, "reason", p.Final)
 	table.Row(w, "completed", table.Yes(p.Completed))
 	table.Row(w, "staged by", p.By)
@@ -110,14 +90,14 @@ func pastTable(w io.Writer, p HistoryEntry) {
 	table.Row(w, "took", p.Took)
 	table.Row(w, "runs", strconv.Itoa(p.Runs))
 	table.Row(w, "")
-	p.view().WritePast(w, p)
+	pastView(p.Past).WritePast(w, p)
 	table.Row(w, "")
 	for _, line := range p.Transcript {
 		table.Row(w, line)
 	}
 }
 
-func (upgradeView) WritePast(w io.Writer, p HistoryEntry) {
+func (upgradeView) WritePast(w io.Writer, p runview.PastUpgrade) {
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
 	for _, m := range p.Members {
 		table.Row(w, m.Name, kind.StepWord(m.Step, m.Host), strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)

@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -72,12 +73,12 @@ With several files it also verifies that each receipt follows the one before.`
 
 // showReceipt prints a stored receipt. An empty id selects the last upgrade that ended.
 func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) error {
-	var all []HistoryEntry
+	var all []runview.Past
 	if _, err := api.Read(c.Context(), "system/upgrade/history", nil, &all); err != nil {
 		return err
 	}
-	of := HistoryEntry{ID: id}
-	if i := slices.IndexFunc(all, func(p HistoryEntry) bool { return id == "" || target.Is(id, p.ID) }); i >= 0 {
+	of := runview.Past{ID: id}
+	if i := slices.IndexFunc(all, func(p runview.Past) bool { return id == "" || target.Is(id, p.ID) }); i >= 0 {
 		of = all[i]
 	} else if id == "" {
 		return model.Problemf(model.NotFound, "no upgrade has ended yet")
@@ -113,7 +114,7 @@ const (
 
 // awaitReceipt waits for an upgrade's receipt. The cluster signs it a few seconds after the end; until then
 // it is missing or has an outdated outcome.
-func awaitReceipt(ctx context.Context, api *client.Client, of HistoryEntry) (signed model.SignedReceipt, r model.Receipt, err error) {
+func awaitReceipt(ctx context.Context, api *client.Client, of runview.Past) (signed model.SignedReceipt, r model.Receipt, err error) {
 	for began := time.Now(); ; {
 		signed, r, err = readReceipt(ctx, api, of.ID)
 		refused := new(model.Error)
@@ -129,11 +130,11 @@ func awaitReceipt(ctx context.Context, api *client.Client, of HistoryEntry) (sig
 	}
 }
 
-func justEnded(of HistoryEntry) bool {
+func justEnded(of runview.Past) bool {
 	return time.Since(timetext.Stored(of.Ended)) < time.Minute
 }
 
-func outdated(r model.Receipt, of HistoryEntry) bool {
+func outdated(r model.Receipt, of runview.Past) bool {
 	return of.Outcome != "" && r.Outcome != of.Outcome
 }
 
