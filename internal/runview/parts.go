@@ -2,13 +2,11 @@ package runview
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
-// This file has the smaller parts of a Run. Package report exports most of them under the same names.
+// This file has the smaller parts of a Run. Package report has released types with the same names and fields.
 
 // WaitingFor describes an upgrade's current wait to users.
 type WaitingFor struct {
@@ -70,18 +68,6 @@ type Action struct {
 	Effect string `json:"effect"`          // a description of the result
 	Undo   string `json:"undo,omitempty"`  // how to undo it; absent if that is impossible
 	Until  string `json:"until,omitempty"` // RFC 3339; when it stops being available
-}
-
-// For returns the action for one of several runs. An action for the staged package stays as it is.
-func (a Action) For(up *model.Upgrade) Action {
-	command := kind.Command(up, a.ID)
-	if words := strings.Fields(command); words[1] == "run" {
-		a.Command = command
-		a.Method = "POST"
-		a.Path = "/api/v3/runs/" + up.ID + "/" + words[2]
-		a.Effect = strings.Replace(a.Effect, "the upgrade", "the run", 1)
-	}
-	return a
 }
 
 // Proof is the result of the canary test.

@@ -40,8 +40,8 @@ type Run struct {
 	WaitingFor    *WaitingFor `json:"waiting-for,omitzero"`
 	Causes        []Cause     `json:"causes,omitzero"` // of the wait, as far as they are typed; see AllCauses
 	NeedsOperator bool        `json:"needs-operator"`
-	Actions       []Action    `json:"actions,omitzero"`
-	Health        []Health    `json:"health,omitzero"` // of all services, now
+	Actions       []Action    `json:"actions,omitzero"` // set by report.ProfileOf
+	Health        []Health    `json:"health,omitzero"`  // of all services, now
 
 	// Operators have requested these.
 	Selection        map[string]string `json:"selection,omitzero"`
@@ -55,7 +55,7 @@ type Run struct {
 	Staging          string            `json:"staging,omitzero"` // describes the next package while it is being staged
 
 	// These are for packages and services.
-	Migration      *model.MigrationReport `json:"migration,omitzero"`
+	Migration      *model.MigrationReport `json:"migration,omitzero"` // set by package status
 	Restart        bool                   `json:"restart,omitzero"`
 	Passes         []Pass                 `json:"passes,omitzero"`
 	FromLabel      string                 `json:"from-label,omitzero"`

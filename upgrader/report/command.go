@@ -48,6 +48,18 @@ func actionOf(id, method, path, effect, undo string) Action {
 	return Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
 }
 
+// For returns the action for one of several runs. An action for the staged package stays as it is.
+func (a Action) For(up *model.Upgrade) Action {
+	command := kind.Command(up, a.ID)
+	if words := strings.Fields(command); words[1] == "run" {
+		a.Command = command
+		a.Method = "POST"
+		a.Path = "/api/v3/runs/" + up.ID + "/" + words[2]
+		a.Effect = strings.Replace(a.Effect, "the upgrade", "the run", 1)
+	}
+	return a
+}
+
 // StartAction returns the action that starts an upgrade, or continues a failed one.
 func StartAction(up *model.Upgrade, forced bool) Action {
 	a := actionOf("start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -17,6 +18,44 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
+
+// PastUpgrade holds the details of an ended upgrade.
+type PastUpgrade struct {
+	Past
+	Runs       int          `json:"runs"`
+	Options    PastOptions  `json:"options"` // of its last run
+	Transcript []string     `json:"transcript"`
+	Members    []PastMember `json:"members"`
+	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
+
+	// Set only for an upgrade of services.
+	Passes         []runview.Pass        `json:"passes,omitempty"`
+	Point          *PointOfNoReturn      `json:"point-of-no-return,omitempty"`
+	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
+}
+
+// PastMember is one member's result in an ended upgrade.
+type PastMember struct {
+	ID       string `json:"id"`
+	Name     string `json:"name"` // its ID after a restore
+	From     string `json:"from"` // its version before the upgrade
+	Runs     string `json:"runs"` // its version at the end; "" if unknown
+	Step     string `json:"step"`
+	Reason   string `json:"reason"`
+	Attempts int    `json:"attempts"` // in this run, in its last direction (upgrade or rollback)
+	Claimed  string `json:"claimed"`  // RFC 3339; when it last claimed a turn
+	Settled  string `json:"settled"`  // when that turn ended
+	Out      string `json:"out"`      // from Claimed to Settled, including probation: 12.1s; "" without a turn
+
+	FromDeb string `json:"from-deb,omitempty"` // the Debian versions of From and Runs
+	RunsDeb string `json:"runs-deb,omitempty"`
+
+	Steps  []StepTime `json:"steps"`
+	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed
+
+	Service string          `json:"service,omitempty"` // a member has one entry for each of its services
+	Host    *model.HostWork `json:"host,omitempty"`    // in a patch or a reboot
+}
 
 // History returns the ended upgrades, newest first.
 func History(v *fsm.View) ([]Past, error) {
@@ -161,14 +200,14 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	now, impacts := ledger.ByID(members), impactsOf(&u)
 	name := func(id string) string { return cmp.Or(now[id].Name, id) }
 	p := PastUpgrade{Past: Summary(u, now), Runs: u.Runs, Transcript: append([]string{}, u.Transcript...), Members: []PastMember{},
-		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
-	steps := map[string]map[string][]StepTime{"": stepsOf(&u)} // by service
+		Options: optionsOf(u.Options, now), HandOvers: releasedHandOvers(handOversOf(&u)), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
+	steps := map[string]map[string][]runview.StepTime{"": stepsOf(&u)} // by service
 	for _, b := range u.Archive.Services {
 		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))
 	}
 	for _, m := range u.Members {
 		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Host: m.Host, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
-			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
+			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: releasedSteps(steps[m.Service][name(m.ID)]), Impact: releasedImpact(impacts[m.ID])})
 	}
 	passOf := func(m PastMember) int {
 		return slices.IndexFunc(u.Members, func(row model.Progress) bool { return row.Service == m.Service })

@@ -130,7 +130,9 @@ func pastRun(p ledger.Picture, up model.Upgrade) model.Run {
 }
 
 // PastProfile renders a run of the history in the form of the tracking profile.
-func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile { return PastView(p, up).Profile() }
+func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
+	return ProfileOf(PastView(p, up), []Action{})
+}
 
 // PastView is like View for a run of the history.
 func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
@@ -142,7 +144,6 @@ func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
 	r.Outcome = outcome
 	r.FinalState = final
 	r.Issues = []string{}
-	r.Actions = []Action{}
 	r.RollbackPossible = false
 	r.NeedsOperator = false
 	r.WaitingFor = nil

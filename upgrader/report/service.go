@@ -60,7 +60,7 @@ func addPasses(r *runview.Run, up *model.Upgrade) {
 	r.Service = up.Archive.Service
 	r.Passes = passesOf(up, pass.Shown(up).Pass)
 	r.FromLabel, r.ToLabel = pass.Labels(up)
-	r.Point = PointOf(up)
+	r.Point = (*runview.PointOfNoReturn)(PointOf(up))
 	r.UnstageWarning = unstageWarning(up)
 	r.ServiceBackups = up.ServiceBackups
 	if !up.Completed {

@@ -19,7 +19,7 @@ import (
 
 // Profile renders the upgrade record as the tracking profile: the profile from which users and Digital
 // Rebar's clients read an upgrade's state.
-func Profile(p ledger.Picture) model.Profile { return View(p).Profile() }
+func Profile(p ledger.Picture) model.Profile { return ProfileOf(View(p), nil) }
 
 // View returns the params of the tracking profile. Package status adds those that need more than the records.
 func View(p ledger.Picture) runview.Run {
@@ -73,7 +73,7 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	if up.Proof != nil {
 		r.Proof = proofOf(p)
 	}
-	r.WaitingFor = Waiting(p)
+	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
 	r.Causes = causesOf(p)
 }
 
@@ -94,7 +94,7 @@ func addRequests(r *runview.Run, p ledger.Picture) {
 		r.Staging = stagingText(p)
 	}
 	if s := up.Schedule; s != nil {
-		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: optionsOf(s.Options, p.Members)}
+		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: runview.PastOptions(optionsOf(s.Options, p.Members))}
 	}
 }
 
@@ -137,8 +137,8 @@ func proofOf(p ledger.Picture) *runview.Proof {
 }
 
 // stepsOf returns each member's steps in the last run of an upgrade, by name.
-func stepsOf(up *model.Upgrade) map[string][]StepTime {
-	all := map[string][]StepTime{}
+func stepsOf(up *model.Upgrade) map[string][]runview.StepTime {
+	all := map[string][]runview.StepTime{}
 	for _, l := range lastRun(up, transcript.KindStep) {
 		if row := slices.IndexFunc(up.Members, func(p model.Progress) bool { return p.Service == l.Service }); row < 0 && l.Service != "" {
 			continue // the step belongs to another service's pass
@@ -147,7 +147,7 @@ func stepsOf(up *model.Upgrade) map[string][]StepTime {
 		if n := len(steps); n > 0 {
 			steps[n-1].Ended, steps[n-1].Took = l.At, between(steps[n-1].Began, l.At)
 		}
-		all[l.Member] = append(steps, StepTime{Step: string(l.Step), Began: l.At})
+		all[l.Member] = append(steps, runview.StepTime{Step: string(l.Step), Began: l.At})
 	}
 	return all
 }
@@ -160,9 +160,9 @@ func lastRun(up *model.Upgrade, kind transcript.Kind) []transcript.Line {
 }
 
 // handOversOf returns the leadership transfers of the last run.
-func handOversOf(up *model.Upgrade) (all []HandOver) {
+func handOversOf(up *model.Upgrade) (all []runview.HandOver) {
 	for _, l := range lastRun(up, transcript.KindHandOver) {
-		all = append(all, HandOver{From: l.Member, To: l.Leader, At: l.At, Took: l.Took})
+		all = append(all, runview.HandOver{From: l.Member, To: l.Leader, At: l.At, Took: l.Took})
 	}
 	return all
 }
@@ -181,7 +181,7 @@ func nodes(p ledger.Picture) []runview.Node {
 			Version: unit.Version, DebVersion: unit.DebVersion, Image: unit.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before,
 			Host: row.Host, KeptBack: keptBack(p, row), Waits: row.Waits, Overdue: overdue(up, row), Withdrawn: row.Withdrawn,
-			Claimed: row.Claimed, Settled: row.Settled, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID],
+			Claimed: row.Claimed, Settled: row.Settled, Steps: append([]runview.StepTime{}, steps[m.Name]...), Impact: impacts[row.ID],
 		})
 	}
 	slices.SortStableFunc(all, func(a, b runview.Node) int { return natural.Compare(a.Name, b.Name) })

@@ -165,16 +165,15 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 		return model.Profile{}, err
 	}
 	run := report.View(p)
-	run.Actions = append([]report.Action{}, r.Actions(p)...)
 	if run.ExpectedEnd, err = r.expected(p); err != nil {
-		return run.Profile(), err
+		return model.Profile{}, err
 	}
+	profile := report.ProfileOf(run, append([]report.Action{}, r.Actions(p)...))
 	if len(p.Upgrade.Archive.Migrations) == 0 {
-		return run.Profile(), nil
+		return profile, nil
 	}
-	data, err := r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.Upgrade })
-	run.Migration = &data
-	return run.Profile(), err
+	profile.Params["migration"], err = r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.Upgrade })
+	return profile, err
 }
 
 func (r *Reader) leftOut(up *model.Upgrade) (ledger.LeftOut, error) {

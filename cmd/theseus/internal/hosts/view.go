@@ -51,7 +51,7 @@ func (v view) undoEnded(result model.UndoResult) bool {
 	})
 }
 
-func (view) WritePast(w io.Writer, p runview.PastUpgrade) {
+func (view) WritePast(w io.Writer, p runs.HistoryEntry) {
 	var rows []hostRow
 	for _, m := range p.Members {
 		rows = append(rows, hostRow{m.Name, m.Step, m.Reason, m.Host})

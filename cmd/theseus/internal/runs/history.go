@@ -48,6 +48,21 @@ func wholeID(a *cli.App, c *cobra.Command, id string) (string, error) {
 	return id, err
 }
 
+// HistoryEntry holds the details of an ended run that the tables show.
+type HistoryEntry struct {
+	runview.Past
+	Runs       int
+	Transcript []string
+	Members    []struct {
+		Name, Service, From, Runs, Step, Reason, Claimed, Out string
+		Attempts                                              int
+
+		FromDeb string `json:"from-deb"`
+		RunsDeb string `json:"runs-deb"`
+		Host    *model.HostWork
+	}
+}
+
 // outcomeText returns the outcome, or an older server's status.
 func outcomeText(p runview.Past) string { return cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status) }
 
@@ -76,7 +91,7 @@ func historyTable(w io.Writer, all []runview.Past) {
 	}
 }
 
-func pastTable(w io.Writer, p runview.PastUpgrade) {
+func pastTable(w io.Writer, p HistoryEntry) {
 	table.Row(w, "id", p.ID)
 	table.Optional(w, "service", p.Service)
 	subjectRow(w, pastView(p.Past).Traits(), versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
@@ -97,7 +112,7 @@ func pastTable(w io.Writer, p runview.PastUpgrade) {
 	}
 }
 
-func (upgradeView) WritePast(w io.Writer, p runview.PastUpgrade) {
+func (upgradeView) WritePast(w io.Writer, p HistoryEntry) {
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
 	for _, m := range p.Members {
 		table.Row(w, m.Name, kind.StepWord(m.Step, m.Host), strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)

@@ -23,7 +23,7 @@ type View interface {
 	// WriteChanges writes the tables that `run show` adds to the summary.
 	WriteChanges(w io.Writer, r runview.Run)
 	// WritePast writes the members of an entry in the history.
-	WritePast(w io.Writer, p runview.PastUpgrade)
+	WritePast(w io.Writer, p HistoryEntry)
 	// WriteReceipt writes the members of a receipt.
 	WriteReceipt(w io.Writer, r model.Receipt)
 	// Live returns what a command adds to the transcript while it follows the run.
