@@ -27,7 +27,7 @@ func prints(t *testing.T, c *lab.Cluster, command string, texts ...string) {
 	t.Helper()
 	out := must[string](t)(c.CLI(testContext(t), c.Members[0], append(strings.Fields(command), "-o", "table")...))
 	for _, text := range texts {
-		if !strings.Contains(out, text) {
+		if !strings.Contains(unwrapped(out), unwrapped(text)) {
 			t.Errorf("%s lacks %q:\n%s", command, text, out)
 		}
 	}

@@ -1,9 +1,11 @@
 package surface
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -18,7 +20,9 @@ import (
 // that r promises to keep, the names are listed by type. Other types in api and cmd/theseus may be renamed or
 // moved, so their names are listed by directory tree.
 func (s Surface) addJSONTags(r released.Release, root string) error {
-	return fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
+	declared := map[string]*ast.TypeSpec{} // by the last element of the package's path, and the name
+	promised := map[*ast.TypeSpec]string{} // with the package's path, and the name
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -28,25 +32,39 @@ func (s Surface) addJSONTags(r released.Release, root string) error {
 			return nil
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, name), nil, parser.SkipObjectResolution)
-		if err == nil {
-			s.addFile(r, path.Dir(name), file)
+		if err != nil {
+			return err
 		}
-		return err
+		pkg := path.Dir(name)
+		s.addFile(pkg, file)
+		for node := range ast.Preorder(file) {
+			if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.IsExported() {
+				declared[path.Base(pkg)+"."+spec.Name.Name] = spec
+				if r.Promises(pkg) {
+					promised[spec] = pkg + "." + spec.Name.Name
+				}
+			}
+		}
+		return nil
 	})
-}
-
-func (s Surface) addFile(r released.Release, pkg string, file *ast.File) {
-	// The code of the recipes is part of the CLI.
-	for tree, owner := range map[string]string{"api": "api", "cmd/theseus": "cmd/theseus", "internal/service/recipes": "cmd/theseus"} {
-		if strings.HasPrefix(pkg+"/", tree+"/") {
-			s.add("json "+owner, jsonNames(file)...)
+	for spec, name := range promised {
+		if other, ok := spec.Type.(*ast.SelectorExpr); ok && !spec.Assign.IsValid() { // it has the fields of another package's type
+			spec = cmp.Or(declared[types.ExprString(other)], spec)
+		}
+		if names := jsonNames(spec); len(names) > 0 {
+			s.add("json "+name, names...)
 		}
 	}
-	for node := range ast.Preorder(file) {
-		if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.IsExported() && r.Promises(pkg) {
-			if names := jsonNames(spec); len(names) > 0 {
-				s.add("json "+pkg+"."+spec.Name.Name, names...)
-			}
+	return err
+}
+
+func (s Surface) addFile(pkg string, file *ast.File) {
+	// The recipes and the view of a run are part of the CLI.
+	owners := map[string]string{"api": "api", "cmd/theseus": "cmd/theseus", "internal/service/recipes": "cmd/theseus",
+		"internal/runview": "cmd/theseus"}
+	for tree, owner := range owners {
+		if strings.HasPrefix(pkg+"/", tree+"/") {
+			s.add("json "+owner, jsonNames(file)...)
 		}
 	}
 }

@@ -166,7 +166,7 @@ func TestEstate_SupersededIsNamedEarly(t *testing.T) {
 		}
 		e.finish(id)
 		e.wantUnpatched("n2 n3 n6")
-		e.wantText(e.ByID(id).Final, "libdb 2 (unproven")
+		e.wantText(e.ByID(id).Final, "not installed: libdb 2 (n")
 	})
 }
 
