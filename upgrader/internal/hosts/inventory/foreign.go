@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -24,11 +26,11 @@ type foreignWatch struct {
 	from, until time.Time // a start between these times belongs to that update
 }
 
-// note takes the changes of an observation.
-func (f *foreignWatch) note(changes []model.HostChange, began time.Time) {
+// note takes the changes of an observation. A downgrade does not count: it is a repair, and no automatic updater makes one.
+func (f *foreignWatch) note(changes []model.HostChange, platform update.Platform, began time.Time) {
 	for _, c := range changes {
 		for _, one := range c.Packages {
-			if one.From == "" || f.observed.IsZero() {
+			if one.From == "" || f.observed.IsZero() || isDowngrade(one.PackageChange, platform) {
 				continue
 			}
 			if f.packages == nil {
@@ -43,6 +45,10 @@ func (f *foreignWatch) note(changes []model.HostChange, began time.Time) {
 	}
 }
 
+func isDowngrade(one model.PackageChange, platform update.Platform) bool {
+	return one.To != model.PackageRemoved && platform.Compare(one.To, one.From) < 0
+}
+
 // watchForeign hands such a restart to the reporter.
 func (w *Watcher) watchForeign(ctx context.Context) error {
 	f := &w.foreign
@@ -53,8 +59,8 @@ func (w *Watcher) watchForeign(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(p.Estate().Leases(), func(l lease.Lease) bool { return l.Host == w.Self.ID }) {
-		*f = foreignWatch{observed: time.Now().Add(monitor.RestPolls * w.Poll)} // the lease may last until the next look
+	if expectsRestarts(p, w.Self.ID) {
+		*f = foreignWatch{observed: time.Now().Add(monitor.RestPolls * w.Poll)} // that may last until the next look
 	}
 	if f.packages == nil || time.Now().After(f.until) || hadTurn(p, w.Self.ID, f.from) {
 		f.packages = nil
@@ -68,6 +74,12 @@ func (w *Watcher) watchForeign(ctx context.Context) error {
 		f.packages = nil
 	}
 	return err
+}
+
+// expectsRestarts reports whether a host is out, or awaits its repair after a failed turn.
+func expectsRestarts(p ledger.Picture, member string) bool {
+	isOut := slices.ContainsFunc(p.Estate().Leases(), func(l lease.Lease) bool { return l.Host == member })
+	return isOut || hostrun.HasHost(p.Runs(), member) != nil
 }
 
 func hadTurn(p ledger.Picture, member string, since time.Time) bool {

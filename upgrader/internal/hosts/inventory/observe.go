@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
@@ -67,8 +68,8 @@ func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
 	began := time.Now()
 	p.observed = p.stamp
 	changes, observed, err := w.observeHost(ctx)
-	if observed {
-		w.foreign.note(changes, began)
+	if s := w.HostStatus(); observed && s != nil {
+		w.foreign.note(changes, update.Platform(s.Platform), began)
 	}
 	if errors.Is(err, fsm.ErrConflict) {
 		p.observed = ""
