@@ -59,5 +59,5 @@ type WithholdRequest struct {
 // WithholdResult is the answer to a WithholdRequest.
 type WithholdResult struct {
 	Withheld
-	Warning string `json:"warning,omitempty"` // set if no host is known to have that version pending
+	Warning string `json:"warning,omitempty"` // set if that version may not be the one that was meant
 }

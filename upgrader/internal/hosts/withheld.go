@@ -53,7 +53,8 @@ func (s *Service) planWithhold(ctx context.Context, q model.WithholdRequest, by 
 		return r, err
 	}
 	r.Source = found.Source
-	r.Warning = unmatched(r.PackageVersion, local.AppendMissing(found.Pending, frozenVersions(p, found.Meant())...))
+	pending := local.AppendMissing(found.Pending, frozenVersions(p, found.Meant())...)
+	r.Warning = unmatched(r.PackageVersion, pending, found.Tools)
 	r.At = ledger.Stamp()
 	return r, nil
 }
@@ -190,6 +191,7 @@ func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string
 		found.Kernels = local.AppendMissing(found.Kernels, answer.Kernels...)
 		similar = append(similar, answer.Nearest)
 		found.Pending = local.AppendMissing(found.Pending, answer.Pending...)
+		found.Tools = local.AppendMissing(found.Tools, answer.Tools...)
 	}
 	if found.Source != "" {
 		return found, nil
@@ -220,9 +222,17 @@ func frozenVersions(p ledger.Picture, meant []string) (versions []string) {
 }
 
 // unmatched warns of a version that may be misspelt, or returns "". It may also be one that the hosts have not seen yet.
-func unmatched(one model.PackageVersion, pending []string) string {
-	if one.Version == "" || slices.ContainsFunc(pending, func(version string) bool { return withheld.Covers(one, version) }) {
+// tools is Package.Tools: such a version is right, but it may have been taken for that of a pending kernel.
+func unmatched(one model.PackageVersion, pending, tools []string) string {
+	covers := func(version string) bool { return withheld.Covers(one, version) }
+	if one.Version == "" || slices.ContainsFunc(pending, covers) {
 		return ""
+	}
+	if slices.ContainsFunc(tools, covers) {
+		if len(pending) == 0 {
+			return ""
+		}
+		return one.String() + " withholds only headers or tools, and no kernel; pending kernels: " + natural.List(pending, hostrun.Few)
 	}
 	text := "no host is known to have " + one.String() + " pending, so check the version"
 	if len(pending) > 0 {

@@ -15,7 +15,8 @@ import (
 // Packages has only n2 know some packages. n3 does not answer.
 func (c *cluster) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
 	installed := map[string]inventory.Package{"db": {Source: "dbs", Pending: []string{"1:2-1"}}, "bd": {Nearest: "db"},
-		"new": {Source: "new", New: true}, "lvm2": {Source: "lvm2", Versions: map[string]string{"2:1.02-1": "2.03-1"}}}
+		"new": {Source: "new", New: true}, "lvm2": {Source: "lvm2", Versions: map[string]string{"2:1.02-1": "2.03-1"}},
+		"linux": {Source: "linux", Kernels: []string{"linux-aws"}, Pending: []string{"6.8.0-1010.10"}, Tools: []string{"6.8.0-35.35"}}}
 	return map[string]inventory.Package{"1": {}, "2": installed[name]}
 }
 
@@ -67,6 +68,20 @@ func TestAllow_LeavesOpenPatch(t *testing.T) {
 		c.refused(c.Allow(t.Context(), model.PackageVersion{Package: "db"}), model.NotFound, "no entry for db")
 		if kept := c.picture().Upgrade.Withheld; fmt.Sprint(kept) != "[db=2-1 db=3]" || kept[0].Source != "dbs" {
 			t.Errorf("the patch leaves out %#v", kept)
+		}
+	})
+}
+
+func TestWithhold_KernelHeaders(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for version, want := range map[string]string{
+			"6.8.0-1010.10": "",
+			"6.8.0-35.35":   "linux=6.8.0-35.35 withholds only headers or tools, and no kernel; pending kernels: 6.8.0-1010.10",
+			"6.8.0-36.36":   "no host is known to have linux=6.8.0-36.36 pending, so check the version; pending: 6.8.0-1010.10",
+		} {
+			if warning, err := c.withhold("linux", version, "bad"); err != nil || warning != want {
+				t.Errorf("version %s: %q, %v", version, warning, err)
+			}
 		}
 	})
 }

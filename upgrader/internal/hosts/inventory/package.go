@@ -26,6 +26,7 @@ type Package struct {
 	Versions map[string]string `json:",omitempty"` // the source's version for that of each pending binary
 	Nearest  string            `json:",omitempty"` // without Source, the name that may have been meant
 	Kernels  []string          `json:",omitempty"` // for the kernel's plain name, the sources of the host's images
+	Tools    []string          `json:",omitempty"` // the pending versions of Source, if it builds none of those images
 }
 
 // Meant returns the sources whose versions count. A kernel has the version of its image, whatever those of headers and tools.
@@ -58,7 +59,10 @@ func describePackage(name string, installed map[string]string, s model.HostStatu
 	p.Versions = map[string]string{}
 	meant := p.Meant()
 	for _, one := range s.Packages {
-		if !slices.Contains(meant, update.SourceOf(one.Name, installed)) {
+		if source := update.SourceOf(one.Name, installed); !slices.Contains(meant, source) {
+			if source == p.Source {
+				p.Tools = local.AppendMissing(p.Tools, one.To)
+			}
 			continue
 		}
 		p.Pending = local.AppendMissing(p.Pending, one.To)

@@ -14,10 +14,10 @@ func TestDescribePackage(t *testing.T) {
 	s := model.HostStatus{Packages: []model.PackageChange{{Name: "dmsetup", To: "1.02"}},
 		Builds: map[string]model.Build{"dmsetup": {Source: "lvm2", Version: "2.03"}, "libnew1": {Source: "new", Version: "1"}}}
 	for name, want := range map[string]string{
-		"dmsetup":            "{lvm2 [1.02 2.03] false map[1.02:2.03]  []}",
-		"linux-signed-amd64": "{linux [] false map[]  []}",
-		"new":                "{new [1] true map[]  []}",
-		"lvm":                "{ [] false map[] lvm2 []}",
+		"dmsetup":            "{lvm2 [1.02 2.03] false map[1.02:2.03]  [] []}",
+		"linux-signed-amd64": "{linux [] false map[]  [] []}",
+		"new":                "{new [1] true map[]  [] []}",
+		"lvm":                "{ [] false map[] lvm2 [] []}",
 	} {
 		if got := fmt.Sprint(describePackage(name, installed, s)); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
@@ -29,8 +29,8 @@ var cloudHost = map[string]string{"linux-image-aws": "linux-aws", "linux-libc-de
 
 func TestDescribePackage_KernelFlavour(t *testing.T) {
 	s := model.HostStatus{Packages: []model.PackageChange{{Name: "linux-image-aws", To: "8"}, {Name: "linux-libc-dev", To: "3"}}}
-	for _, installed := range []map[string]string{cloudHost, {"linux-image-aws": "linux-aws"}} {
-		if got := fmt.Sprint(describePackage("linux", installed, s)); got != "{linux [8] false map[]  [linux-aws]}" {
+	for tools, installed := range map[string]map[string]string{"[3]": cloudHost, "[]": {"linux-image-aws": "linux-aws"}} {
+		if got := fmt.Sprint(describePackage("linux", installed, s)); got != "{linux [8] false map[]  [linux-aws] "+tools+"}" {
 			t.Errorf("%v: got %s", installed, got)
 		}
 	}
