@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -123,7 +122,10 @@ func describeUpdates(h model.Host) string {
 	if h.Unknown != "" {
 		return "unknown"
 	}
-	text := strconv.Itoa(h.Updates)
+	text := "0"
+	if h.Updates > 0 {
+		text = model.Counted(h.Updates, "package")
+	}
 	switch {
 	case h.SecurityUnknown != "" && h.SecurityUpdates > 0:
 		text += fmt.Sprintf(" (at least %d security)", h.SecurityUpdates)

@@ -113,22 +113,29 @@ func sourceTable(w io.Writer, groups map[sourceChange][]string) {
 // countChanges counts a package once, even if the hosts have different versions of it.
 func countChanges(order model.HostRun, changes []model.PackageChange) string {
 	var counts []string
-	count := func(what string, fits func(model.PackageChange) bool) {
+	number := func(fits func(model.PackageChange) bool) int {
 		names := map[string]bool{}
 		for _, p := range changes {
 			if fits(p) {
 				names[p.Name] = true
 			}
 		}
-		if len(names) > 0 {
-			counts = append(counts, fmt.Sprint(len(names), " ", what))
+		return len(names)
+	}
+	count := func(what string, fits func(model.PackageChange) bool) {
+		if n := number(fits); n > 0 {
+			counts = append(counts, fmt.Sprint(n, " ", what))
 		}
 	}
 	count("in all", func(model.PackageChange) bool { return true })
 	count("new", func(p model.PackageChange) bool { return p.From == "" })
 	count("removed", func(p model.PackageChange) bool { return p.To == model.PackageRemoved })
 	if !order.Undo {
-		count("security", func(p model.PackageChange) bool { return p.Security })
+		security := "security"
+		if n := number(func(p model.PackageChange) bool { return p.Security && p.From == "" }); n > 0 {
+			security += fmt.Sprintf(" (%d of them new)", n) // `host list` counts only installed packages
+		}
+		count(security, func(p model.PackageChange) bool { return p.Security })
 		count("without security data", func(p model.PackageChange) bool { return p.SecurityUnknown })
 	}
 	return strings.Join(counts, ", ")

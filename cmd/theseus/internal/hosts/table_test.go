@@ -72,3 +72,11 @@ func TestHostRows_OrderAndSteps(t *testing.T) {
 		t.Errorf("n2 is not first and working:\n%s", &out)
 	}
 }
+
+func TestCountChanges_NewSecurityPackages(t *testing.T) {
+	changes := []model.PackageChange{{Name: "linux-aws", From: "1", To: "2", Security: true},
+		{Name: "linux-image-2-aws", To: "2", Security: true}, {Name: "libnew1", To: "1"}}
+	if got := countChanges(model.HostRun{}, changes); got != "3 in all, 2 new, 2 security (1 of them new)" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -54,7 +54,8 @@ type updateGroup struct {
 	model.PendingUpdate
 	names    []string
 	security int
-	pairs    int // of an update and a host that lacks it
+	secured  []string // the packages of the security updates
+	pairs    int      // of an update and a host that lacks it
 }
 
 func groupUpdates(updates []model.PendingUpdate, apart bool) (groups []updateGroup) {
@@ -74,6 +75,9 @@ func groupUpdates(updates []model.PendingUpdate, apart bool) (groups []updateGro
 		g.Installed = slices.DeleteFunc(slices.Clone(g.Installed), func(name string) bool { return !slices.Contains(u.Installed, name) })
 		g.Arrives = min(g.Arrives, u.Arrives)
 		g.pairs += len(u.Hosts)
+		if u.Security {
+			g.secured = slices.Compact(natural.Sorted(slices.Concat(g.secured, u.Packages)))
+		}
 		if name := u.Source + " " + u.Version; !slices.Contains(g.names, name) {
 			g.names = append(g.names, name)
 			if u.Security {
@@ -90,7 +94,7 @@ func writeUpdates(w io.Writer, all model.HostUpdates, apart bool) {
 	for _, g := range groupUpdates(all.Updates, apart) {
 		what := table.List(w, g.names, 3)
 		if g.security > 0 {
-			what += " (" + model.Counted(g.security, "security update") + ")"
+			what += " (" + model.Counted(g.security, "security update") + " in " + model.Counted(len(g.secured), "package") + ")"
 		}
 		where := "pending on " + table.List(w, g.Hosts, hostsShown)
 		if g.pairs < len(g.names)*len(g.Hosts) {
