@@ -119,7 +119,8 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 		n.Installing = installing
 		n.Changed, err = p.Changed(ctx, f.Packages)
 		if p.Manager == (dnf.Manager{}) { // that of an undo differs
-			n.Downgrades = undo.Downgrades(n.Changed)
+			kept, _ := undo.LastKept() // addWayBack reports the error if undo is on
+			n.Downgrades = kept.Downgrades(run, n.Changed)
 		}
 		if err != nil || !p.Succeeded() {
 			return n, err

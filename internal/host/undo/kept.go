@@ -75,6 +75,7 @@ type keptPackage struct {
 	Manual    bool        `json:"manual,omitempty"` // apt's mark
 	Conffiles []string    `json:"conffiles,omitempty"`
 	Successor string      `json:"successor,omitempty"` // the rpm that obsoletes it
+	Unoffered bool        `json:"unoffered,omitempty"` // no repository of dnf has the old version
 
 	Dir keptDir `json:"dir,omitempty"` // of the installation that has replaced the old version
 }

@@ -15,5 +15,7 @@ func TestDowngrades(t *testing.T) {
 		f := strings.Split(words, " ")
 		changes = append(changes, model.PackageChange{Name: f[0], From: f[1], To: f[2]})
 	}
-	fakehost.DeepEqual(t, Downgrades(changes), map[string]string{"lib:i686": "lib-1:1-1.i686", "glibc": "glibc-2.34-1"})
+	k := Kept{Run: "r", Packages: []keptPackage{{PackageChange: changes[0]}, {PackageChange: changes[1], Unoffered: true}}}
+	fakehost.DeepEqual(t, k.Downgrades("r", changes), map[string]string{"lib:i686": "lib-1:1-1.i686"})
+	fakehost.DeepEqual(t, k.Downgrades("later", changes), map[string]string{"lib:i686": "lib-1:1-1.i686", "glibc": "glibc-2.34-1"})
 }

@@ -97,6 +97,7 @@ func (w rpmKeeper) judge(ctx context.Context, running map[string]bool) error {
 			one.Old = deb.Package{Name: system.BareName(h.Name), Version: h.Version, Arch: h.Arch, Source: h.Source}
 			one.Conffiles = h.Config
 		}
+		one.Unoffered = len(w.offered[dnf.Spec(one.Name, one.From)]) == 0
 		one.Successor = whole.Successors[one.Name]
 		step := one.PackageChange
 		if one.Successor != "" { // a renamed daemon takes the data over

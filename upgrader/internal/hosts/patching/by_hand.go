@@ -1,10 +1,11 @@
 package patching
 
 import (
+	"cmp"
 	"context"
-	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
@@ -30,18 +31,16 @@ func describeDowngrade(w model.HostWork, downgrades map[string]string) string {
 	if hostrun.UndoResult(&w) == model.Undone {
 		return ""
 	}
-	specsOf := func(changes []model.PackageChange) (specs []string) {
-		for _, one := range changes {
-			reverted := w.Undo != nil && slices.Contains(w.Undo.Reverted, one.Name)
-			if spec := downgrades[one.Name]; spec != "" && !reverted {
-				specs = append(specs, spec)
-			}
-		}
-		return specs
+	reverted := cmp.Or(w.Undo, &model.HostUndo{}).Reverted
+	left := without(system.NamesOf(hostrun.Suspects(w)), reverted)
+	if len(left) == 0 {
+		left = without(system.NamesOf(w.Packages), reverted)
 	}
-	specs := specsOf(hostrun.Suspects(w))
-	if len(specs) == 0 {
-		specs = specsOf(w.Packages)
+	var specs []string
+	for _, name := range left {
+		if spec := downgrades[name]; spec != "" {
+			specs = append(specs, spec)
+		}
 	}
 	const lead = "; to go back by hand, if a repository has the old versions: `sudo dnf downgrade "
 	switch {

@@ -32,6 +32,10 @@ func TestDescribeDowngrade(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
+	delete(downgrades, "a")
+	if got := describeDowngrade(model.HostWork{Packages: all, Blame: firstIsSuspect}, downgrades); got != "" {
+		t.Errorf("the suspect cannot go back: got %q", got)
+	}
 	if got := describeDowngrade(model.HostWork{Packages: all}, nil); got != "" {
 		t.Errorf("with apt: got %q", got)
 	}
