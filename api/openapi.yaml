@@ -965,7 +965,7 @@ components:
         downgraded: {type: boolean, description: Theseus has withheld it because another tool has taken it back}
         blamed: {type: boolean, description: "a person has withheld it, and so has Theseus"}
         search-on: {type: string, description: the id of the first host on which a schedule may try it again}
-        warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}
+        warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending, or only for a kernel's headers and tools"}
     JudgedUpdate:
       type: object
       required: [source, version, packages, state]
@@ -2925,7 +2925,7 @@ paths:
   /api/v3/runs/{id}/resume:
     post:
       operationId: resumeRun
-      summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working run takes only `network`, `losses`, `alerts` or `blackout` in `ignore`.
+      summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working run takes only `network`, `losses`, `undo`, `alerts` or `blackout` in `ignore`.
       parameters: [{$ref: "#/components/parameters/run"}]
       requestBody:
         content:

@@ -236,7 +236,7 @@ type HostWork struct {
 	Blame *Blame `json:"blame,omitempty" level:"10"`
 	// Earlier holds the updates from earlier runs that are suspects too if Blame is nil.
 	Earlier []PackageChange `json:"earlier,omitempty" level:"11"`
-	// Wait is set while the losses of another host keep this turn from beginning.
+	// Wait is set while the losses of another host, or a lost way back, keep this turn from beginning.
 	Wait *PatchWait `json:"wait,omitempty" level:"11"`
 	// Repaired is set once a host that has failed is healthy again.
 	Repaired bool `json:"repaired,omitempty" level:"10"`

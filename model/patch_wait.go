@@ -1,5 +1,7 @@
 package model
 
+import "slices"
+
 // WaitCause classifies a PatchWait. docs/reference/runbook.md lists the causes.
 type WaitCause string
 
@@ -13,6 +15,17 @@ const (
 	WaitSettings   WaitCause = "settings"    // a host cannot use its host.yaml
 	WaitUnlisted   WaitCause = "unlisted"    // a host cannot list its updates
 )
+
+// WaitWayBack means that a host has lost a way back that its plan showed. Records hold it from protocol level 12 on.
+const WaitWayBack WaitCause = "way-back"
+
+// AcceptedBy reports whether a run's options let a turn begin despite this cause in its HostWork.Wait.
+func (c WaitCause) AcceptedBy(o Options) bool {
+	if c == WaitWayBack {
+		return slices.Contains(o.Ignore, IgnoreUndo)
+	}
+	return o.Accepts(string(c))
+}
 
 // The causes for which a blackout or a source of alerts holds turns.
 const (

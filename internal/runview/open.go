@@ -129,6 +129,12 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Headline = headline(r.subject()+" is held by the alerts of "+c.Name+".", r.subject()+" is held by alerts.")
 		s.Next = sentence("it waits for " + c.Detail)
 		s.offerIgnore(r, model.IgnoreAlerts, "go on in spite of these alerts")
+	case CauseWayBack:
+		s.Headline = headline(agree(c.Hosts, "has", "have")+" lost a way back, so "+lower(r.subject())+" waits.",
+			"A host has lost a way back that the plan showed.")
+		s.Next = "Nothing has stopped there. Go on without that way back; or stop the run, remove the cause, and start again."
+		s.Evidence = []Evidence{parseReason("", c.Detail)}
+		s.NeedsYou = true
 	case CauseMigration:
 		s.failMigration(r, c)
 	default:

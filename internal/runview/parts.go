@@ -47,6 +47,7 @@ const (
 	CauseBlackout  CauseKind = "blackout"
 	CauseAlerts    CauseKind = "alerts"
 	CauseMigration CauseKind = "migration" // it has failed
+	CauseWayBack   CauseKind = "way-back"  // Hosts have lost a way back that the plan showed; Detail is that of the first
 )
 
 // Health holds the hosts of one service by their last reports.

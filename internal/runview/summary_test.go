@@ -84,7 +84,7 @@ func TestSummarize_LongNames(t *testing.T) {
 	patch.Nodes[1].Name = long
 	all := []Run{patch, {Status: "failed", Service: long, To: long}, {Status: "finished", FinalState: long + long}, {Status: "staged", To: long}}
 	for _, kind := range []CauseKind{CauseLost, CausePaused, CauseBake, CauseFirstDown, CauseFirstIll, CauseApproval, CauseBlackout,
-		CauseAlerts, CauseMigration, "of a later release"} {
+		CauseAlerts, CauseMigration, CauseWayBack, "of a later release"} {
 		all = append(all, Run{Status: "working", Service: long, To: "1", Causes: []Cause{{Kind: kind, Hosts: []string{long}, Name: long}}})
 	}
 	for _, r := range all {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -23,9 +24,30 @@ func causesOf(p ledger.Picture) []runview.Cause {
 		return []runview.Cause{{Kind: runview.CauseMigration, Name: j.Action, Detail: j.Error}}
 	}
 	if up.Phase != model.PhaseRolling || up.Turn != nil {
+		return wayBackCauses(p)
+	}
+	return slices.Concat(wayBackCauses(p), bakeCauses(p), holdCauses(p))
+}
+
+// wayBackCauses returns one cause for all hosts that wait because they have lost a way back, or nil.
+func wayBackCauses(p ledger.Picture) []runview.Cause {
+	up := p.Upgrade
+	if up.Phase != model.PhaseRolling || model.WaitWayBack.AcceptedBy(up.Options) {
 		return nil
 	}
-	return append(bakeCauses(p), holdCauses(p)...)
+	var ids []string
+	var why string
+	for _, row := range up.Members {
+		wait := cmp.Or(row.Host, &model.HostWork{}).Wait
+		if row.Step == model.StepWaiting && wait != nil && wait.Cause == model.WaitWayBack {
+			ids = append(ids, row.ID)
+			why = cmp.Or(why, wait.Why)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return []runview.Cause{{Kind: runview.CauseWayBack, Hosts: shownNames(p, ids), Detail: why}}
 }
 
 func waitingHosts(p ledger.Picture) []string {

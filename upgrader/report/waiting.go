@@ -108,6 +108,9 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	case up.Stop:
 		w.What = "the current step to end, then the " + Noun(up) + " is deleted (stop was requested); now: " + w.What
 		w.Choices = append([]string{"wait"}, giveUpChoices(p)...)
+	case up.Paused == nil && wayBackCauses(p) != nil: // the run's package lists are frozen, so a restored old version does not count
+		accept := kind.Command(up, "resume") + " --ignore " + model.IgnoreUndo + ": go on without that way back, on all hosts"
+		w.Choices = append([]string{accept, choose.Stop}, overdueChoices(p)...)
 	case up.Rollback != "":
 		w.What = "the current step to end, then every member is reverted (asked by " + up.Rollback + "); now: " + w.What
 		if w.Choices = []string{"wait", choose.Stop}; up.Phase == model.PhaseFinished {

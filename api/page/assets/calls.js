@@ -18,6 +18,7 @@ const resume = steer("Resume the run", "resume", "The remaining hosts get their 
 const stop = steer("Stop the run", "stop", "No further turn begins. The hosts that are done keep their changes.", { danger: true });
 const accept = (label, finding, text) => steer(label, "resume", text, { danger: true, body: { ignore: [finding] } });
 const acceptLoss = (finding) => accept("Accept the loss", finding, "The run goes on, and the other hosts may lose the same.");
+const acceptNoUndo = accept("Go on without it", "undo", "The run goes on, also on other hosts that lose a way back. A bad update may then stay.");
 const acceptAlerts = accept("Accept the alerts", "alerts", "The run goes on despite the present alerts. Another alert holds it again.");
 const acceptSilence = accept("Go on without Prometheus", "alerts", "The run goes on, although nobody knows which alerts fire.");
 
@@ -59,6 +60,7 @@ const buttons = {
   "unrepaired": [stop],
   "network": [undo, acceptLoss("network")],
   "losses": [undo, acceptLoss("losses")],
+  "way-back": [acceptNoUndo, stop],
   "bake-silent": [hostList, remove],
   "bake-stopped": [undo],
   "bake-fault": [undo],

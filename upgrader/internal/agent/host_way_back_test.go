@@ -20,6 +20,10 @@ func (w *world) expectLostWayBack(why string) {
 	w.expectText("wait", w.upgrade().Wait.Why, "n1 waits, and nothing has stopped there")
 	w.expectText("wait", w.upgrade().Wait.Why, why)
 	w.expectText("wait", w.upgrade().Wait.Why, "theseus run resume u --ignore undo")
+	held := w.upgrade().Member("n1").Host.Wait
+	if held == nil || held.Cause != "way-back" || !strings.Contains(held.Why, why) {
+		w.t.Errorf("the recorded wait is %+v", held)
+	}
 }
 
 func TestWayBack_Lost(t *testing.T) {
@@ -67,6 +71,10 @@ func TestWayBack_Regained(t *testing.T) {
 		w.beginOnHosts(patchHosts)
 		w.expectLostWayBack("no space")
 		n1.stays = nil
+		w.host("n2").sick = true
+		w.wait(30 * time.Second)
+		expect(w, "the wait is recorded behind a closed gate", w.upgrade().Member("n1").Host.Wait != nil, false)
+		w.host("n2").sick = false
 		w.finish()
 		w.expectCompleted()
 	})

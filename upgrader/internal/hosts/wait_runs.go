@@ -105,7 +105,7 @@ func heldRuns(f facts) (all []wait) {
 		}
 		for _, row := range up.Members {
 			held := cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Wait, legacy.HeldBy(up, row))
-			if held != nil && !rollout.Finished(row) && !up.Options.Accepts(string(held.Cause)) {
+			if held != nil && !rollout.Finished(row) && !held.Cause.AcceptedBy(up.Options) {
 				w := wait{PatchWait: *held, key: string(held.Cause) + "/" + up.ID}
 				w.Run = up.ID
 				all = append(all, w)

@@ -146,6 +146,10 @@ var waitCases = map[model.WaitCause]struct {
 	"network": {"network/r", "resume r --ignore network", func(s *scene) {
 		s.run().Member("2").Host = &model.HostWork{Wait: &model.PatchWait{Cause: model.WaitNetwork}}
 	}},
+	"way-back": {"way-back/r", "resume r --ignore undo", func(s *scene) {
+		s.run().Options.Ignore = []string{model.IgnoreLosses} // which accepts no lost way back
+		s.run().Member("2").Host = &model.HostWork{Wait: &model.PatchWait{Cause: "way-back", Hosts: []string{"n2"}}}
+	}},
 	"losses":       {"bake/r", "resume r --ignore losses", func(s *scene) { s.stands(model.BakeLosses, "") }},
 	"bake-silent":  {"bake/r", "ha remove n1", func(s *scene) { s.stands(model.BakeSilent, "") }},
 	"bake-stopped": {"bake/r", "start db.service", func(s *scene) { s.stands(model.BakeStopped, "db.service") }},

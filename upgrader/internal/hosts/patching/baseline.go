@@ -261,11 +261,15 @@ func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
 	return t.agent.baselines.CheckLosses(ctx, t.Upgrade, p.Only(ready).Members)
 }
 
-// noteHeld records whether the losses of another host are the reason why this turn cannot begin. It returns that reason, which may be nil.
+// noteHeld records whether the losses of another host, or a lost way back, are the reason why this turn cannot begin.
+// It returns that reason, which may be nil.
 func (t *turn) noteHeld(ctx context.Context, reason error) error {
 	var wait *model.PatchWait
 	if held, is := errors.AsType[baseline.HeldError](reason); is && t.Picture.Cluster.Level >= fsm.ServingLevel {
 		wait = &held.Wait
+	}
+	if lost, is := errors.AsType[lostWayBack](reason); is && t.Picture.Cluster.Level >= fsm.DataLevel {
+		wait = &model.PatchWait{Cause: model.WaitWayBack, Hosts: []string{t.Self.Name}, Run: t.Upgrade.ID, Why: lost.what}
 	}
 	if reflect.DeepEqual(wait, t.work.Wait) {
 		return reason

@@ -88,7 +88,7 @@ func (t *turn) Ready(ctx context.Context) error {
 	if why := t.needs.Inhibited; why != "" && out.Member {
 		return fmt.Errorf("%s: %s", t.Self.Name, why)
 	}
-	if err := t.checkWayBack(ctx); err != nil {
+	if err := t.awaitWayBack(ctx); err != nil {
 		return err
 	}
 	if err := t.PassGate(ctx, out, true); err != nil {

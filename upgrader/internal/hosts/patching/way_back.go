@@ -166,7 +166,27 @@ func (t *turn) whyNoFallback(ctx context.Context) (string, error) {
 }
 
 // lostWayBack is the error of a host that has less protection than its plan has shown.
-type lostWayBack struct{ error }
+type lostWayBack struct {
+	host, run string
+	what      string // the missing ways back, with their reasons
+}
+
+func (e lostWayBack) Error() string {
+	return fmt.Sprintf("%s waits, and nothing has stopped there: a way back that the plan showed is lost. "+
+		"Stop the run, remove the cause and start again, or go on with `theseus run resume %s --ignore %s`. Cause: %s",
+		e.host, target.Short(e.run), hostrun.FindingUndo, e.what)
+}
+
+// awaitWayBack is checkWayBack before the claim. It records the wait, which calls an operator, and also its end.
+func (t *turn) awaitWayBack(ctx context.Context) error {
+	err := t.checkWayBack(ctx)
+	wasLost := t.work.Wait != nil && t.work.Wait.Cause == model.WaitWayBack
+	regained := wasLost && err == nil
+	if regained || errors.As(err, new(lostWayBack)) {
+		return t.noteHeld(ctx, err)
+	}
+	return err
+}
 
 // checkWayBack returns a lostWayBack unless the host has all ways back of its plan, or the run accepts their loss.
 func (t *turn) checkWayBack(ctx context.Context) error {
@@ -185,9 +205,7 @@ func (t *turn) checkWayBack(ctx context.Context) error {
 		return nil
 	}
 	if !slices.Contains(t.Options.Ignore, hostrun.FindingUndo) {
-		return lostWayBack{fmt.Errorf("%s waits, and nothing has stopped there: a way back that the plan showed is lost. "+
-			"Stop the run, remove the cause and start again, or go on with `theseus run resume %s --ignore %s`. Cause: %s",
-			t.Self.Name, target.Short(t.Upgrade.ID), hostrun.FindingUndo, strings.Join(lost, "; "))}
+		return lostWayBack{host: t.Self.Name, run: t.Upgrade.ID, what: strings.Join(lost, "; ")}
 	}
 	undo := undoOf(&t.work) // the turn must record the protection that it really has
 	undo.Stays = staysOf(t.needs, t.work.Packages)
