@@ -74,7 +74,7 @@ func TestPatch_KilledAtEveryPoint(t *testing.T) {
 			if strings.HasPrefix(points[0], "host-fail") {
 				broken := fmt.Sprintf("1.%d.0", i+1)
 				l.publish(kvDeb(t, broken, "exits", ""))
-				wantWords(t, l.theseus(1, patchNow+" --health-wait 5s"), "still has kv", "-> "+broken)
+				wantWords(t, l.theseus(1, patchNow+" --health-wait 5s"), "still installed: kv", "-> "+broken)
 				l.wantOut(1)
 				l.wantCrashes(points)
 				options = " --ignore unhealthy"

@@ -159,7 +159,7 @@ func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
 	// Either the start or the health check notices the exit.
 	wantWords(t, unwrapped(l.theseus(1, patchNow)),
-		"kv.service has failed", "still has kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
+		"kv.service has failed", "still installed: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
 	first := l.wantOut(1)[0]
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))

@@ -70,7 +70,7 @@ func TestHosts_Undo(t *testing.T) {
 	const newDefaults = "echo '# new' | tee -a etc/default/* usr/share/openssh/sshd_config || true"
 	l.rebuild("etcd-server", "u2", newDefaults)
 	l.rebuild("openssh-server", "u1", "f=etc/ssh/sshd_config.d/new.conf; echo 'Bogus yes' > $f; echo /$f >> DEBIAN/conffiles")
-	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2")), "ssh.service", "and was undone", "still has etcd-server", "healthy again")
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2")), "ssh.service", "and was undone", "still installed: etcd-server", "healthy again")
 	l.wantUndo(model.Undone)
 	l.theseus(0, "host undo --yes --probation 1s --on n2")
 	l.wantAsBefore(state, before)
@@ -161,7 +161,7 @@ func TestUndo_SuspectsAndForward(t *testing.T) {
 	module := doorModule("2")
 	module.Files["/usr/share/perl5/Door.pm"] = "die"
 	l.publish(module, notes("2"))
-	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "The update of libdoor", "1 update undone, still has notes")
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "The update of libdoor", "1 update undone, still installed: notes")
 
 	// The old postinst fails, since its daemon refuses the new data.
 	l.publish(notes("3"), picky("1-2", "/usr/bin/touch /var/converted"))

@@ -24,16 +24,6 @@ type ending = endings.Ending[ledger.Picture]
 
 var recordEndings = flag.Bool("record", false, "have TestEndings renew the records in internal/testrig/endings")
 
-// wantShortScreen checks the size of a real screen. The golden files of cmd/theseus have the words.
-func wantShortScreen(t *testing.T, name, screen string) {
-	t.Helper()
-	t.Logf("%s:\n%s", name, screen)
-	lines := strings.Split(strings.TrimSpace(screen), "\n")
-	if len(lines) > 24 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 }) {
-		t.Errorf("the ending %s does not fit 24 lines of 100 columns", name)
-	}
-}
-
 // recordEnding adds the records from a copy of a data directory to e, and saves it.
 func recordEnding(t *testing.T, name, data string, e ending) {
 	t.Helper()
@@ -52,7 +42,7 @@ func recordEnding(t *testing.T, name, data string, e ending) {
 func (l hostLab) wantEnding(name string) {
 	l.t.Helper()
 	run := awaitAnswer(l, runsPath, func(all []model.Run) bool { return len(all) > 0 })[0]
-	wantShortScreen(l.t, name, l.theseus(0, "run why "+run.ID))
+	endings.WantOneScreen(l.t, l.theseus(0, "run why "+run.ID))
 	if !*recordEndings {
 		return
 	}
@@ -69,7 +59,7 @@ func wantEnding(t *testing.T, c *lab.Cluster, name string) {
 	t.Helper()
 	m := c.Members[0]
 	must[lab.Status](t)(c.UpToDate(testContext(t), m))
-	wantShortScreen(t, name, must[string](t)(c.CLI(testContext(t), m, "run", "why", "-o", "table")))
+	endings.WantOneScreen(t, must[string](t)(c.CLI(testContext(t), m, "run", "why", "-o", "table")))
 	if !*recordEndings {
 		return
 	}

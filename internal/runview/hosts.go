@@ -45,14 +45,18 @@ func hostResult(r Run, n Node) string {
 	switch {
 	case w.LeftBehind:
 		return "not changed: it cannot be patched"
+	case givenUp(n), n.At(model.StepFailed) && !r.Hosts.Patch:
+		return "failed"
 	case n.At(model.StepFailed):
-		return "failed: " + failedWork(r, n)
+		return "failed: " + failedWork(n)
 	case n.At(model.StepDone):
 		return "done: " + doneWork(r, w)
 	case n.At(model.StepWaiting) && r.Ended():
 		return "not changed"
 	case n.Overdue:
 		return "silent since it was " + StepWord(n)
+	case n.At(model.StepSkipped) && r.Hosts.Patch && !r.Hosts.Undo:
+		return "had no update left to install"
 	case n.At(model.StepSkipped):
 		return "had nothing to do"
 	case n.Host == nil:
@@ -91,15 +95,11 @@ func doneWork(r Run, w model.HostWork) string {
 }
 
 // failedWork says which packages a failed host has now.
-func failedWork(r Run, n Node) string {
+func failedWork(n Node) string {
 	w := n.work()
 	switch {
-	case givenUp(n):
-		return "given up"
 	case n.Withdrawn:
 		return "an operator has undone the patch"
-	case !r.Hosts.Patch:
-		return "see the cause"
 	case len(w.Packages) == 0 || w.After == (model.Boot{}):
 		return "no package was changed"
 	}
@@ -116,7 +116,7 @@ func failedWork(r Run, n Node) string {
 		parts = append(parts, countUpdates(w, packageNames(back))+" undone")
 	}
 	if len(stay) > 0 {
-		parts = append(parts, "still has "+changesText(w, stay))
+		parts = append(parts, "still installed: "+changesText(w, stay))
 	}
 	if !needsRepair(n) {
 		parts = append(parts, "healthy again")

@@ -2,8 +2,8 @@ package runview
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
@@ -31,23 +31,17 @@ func endedHostRun(r Run) Summary {
 	}
 	for _, n := range failed {
 		if givenUp(n) && needsRepair(n) && !r.Past {
-			s.Choices = append(s.Choices, Choice{"theseus system ha remove " + n.Name, "only if it is gone for good"})
+			s.Choices = append(s.Choices, Choice{"theseus system ha remove " + n.Name, "take it out of the cluster, only if it is gone for good"})
 		}
 	}
 	if !slices.ContainsFunc(failed, needsRepair) {
-		s.Choices = resumeFirst(s.Choices)
+		s.Choices = toFront(s.Choices, kind.CommandFor(r.ID, "start"))
+		if i := indexOf(s.Choices, kind.CommandFor(r.ID, "undo")); i >= 0 && len(failed) > 0 {
+			s.Choices[i].Effect = "also undo the updates that are still installed"
+		}
 	}
 	s.Next = sentences(s.Next, waitText(r.wait()))
 	return s
-}
-
-// resumeFirst moves the choice to resume a run to the front.
-func resumeFirst(choices []Choice) []Choice {
-	i := slices.IndexFunc(choices, func(c Choice) bool { return strings.HasPrefix(c.Command, "theseus run resume ") })
-	if i < 0 {
-		return choices
-	}
-	return slices.Concat(choices[i:i+1], choices[:i], choices[i+1:])
 }
 
 func finishedHostsText(r Run, leftOut []LeftOut) string {
@@ -128,7 +122,7 @@ func failedHostText(r Run, n Node, all []string) string {
 	case n.Withdrawn:
 		return r.subject() + " has halted, because it was undone" + where
 	case givenUp(n):
-		return r.subject() + " failed, because " + n.Name + " did not return from its turn"
+		return n.Name + " did not return from " + r.absence([]string{n.Name}) + ", so the run has failed"
 	case r.Hosts.Undo || !r.Hosts.Patch:
 		return r.subject() + " failed" + where
 	case undo == model.Undone:
@@ -175,7 +169,7 @@ func nextAfterFailure(r Run, failed []Node) string {
 	case r.Past:
 		return ""
 	case len(ill) > 0 && givenUp(ill[0]):
-		return "Bring " + list(names(ill)) + " back, then resume or stop the run."
+		return "Check the console of " + list(names(ill)) + ". Once the host is back, resume or stop the run."
 	case len(ill) > 0 && r.Hosts.Undo:
 		return "Repair " + list(names(ill)) + ", then resume the undo. If its service only lacks a quorum, resume at once."
 	case len(ill) > 0 && r.NeedsOperator:
@@ -187,7 +181,7 @@ func nextAfterFailure(r Run, failed []Node) string {
 	case r.Hosts.Scheduled != nil:
 		return "The schedule tries again by itself."
 	case len(failed) > 0 && len(ill) == 0:
-		return agree(names(failed), "needs", "need") + " no repair. The run stays halted until you resume or stop it."
+		return "Nothing is urgent: " + agree(names(failed), "needs", "need") + " no repair. The run stays halted until you resume or stop it."
 	}
 	return "Remove the cause, then resume the run."
 }

@@ -95,9 +95,9 @@ func (s *Summary) explain(r Run, c Cause) bool {
 	id := target.Short(r.ID)
 	switch c.Kind {
 	case CauseLost:
-		s.Headline = headline(agree(c.Hosts, "has not returned from its turn", "have not returned from their turns")+
-			", so "+lower(r.subject())+" waits.", "A host has not returned from its turn.")
-		s.Next = "Bring " + list(c.Hosts) + " back, and the run goes on by itself. Give up only if that is impossible."
+		s.Headline = headline(agree(c.Hosts, "has", "have")+" not returned from "+r.absence(c.Hosts)+", so the run waits.",
+			"A host has not returned from its turn.")
+		s.Next = "Check the console of " + list(c.Hosts) + ". The run goes on by itself once the host is back."
 		s.Choices = commandsOf(r)
 		s.NeedsYou = true
 	case CausePaused:
@@ -109,14 +109,15 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Next = cmp.Or(sentence(thenText(r.wait())), waitText(r.wait()))
 	case CauseFirstDown:
 		s.pauseBake(r, c, agree(c.Hosts, "does not answer", "do not answer"))
-		s.Next = "The bake goes on by itself once the host is back. If it stays down, start it."
+		s.Next = "Check " + list(c.Hosts) + ", unless a reboot explains it. The bake goes on by itself once the host is back."
 	case CauseFirstIll:
 		s.pauseBake(r, c, agree(c.Hosts, "is", "are")+" not known to be well")
 		s.Next = "The bake goes on by itself once the cause below has ended."
 		s.Evidence = []Evidence{parseReason("", c.Detail)}
 	case CauseApproval:
 		s.Headline = headline(r.subject() + " has passed its bake, and waits for your approval.")
-		s.Next = "Review the updates. " + agree(c.Hosts, "gets", "get") + " them once you approve."
+		s.Next = "Review the list, which says whether each update has run on the first hosts. " +
+			agree(c.Hosts, "gets", "get") + " them once you approve."
 		s.Choices = []Choice{
 			{"theseus run approve " + id + " --dry-run", "show the updates"},
 			{"theseus run approve " + id, "approve them"},
@@ -145,13 +146,16 @@ func (s *Summary) explain(r Run, c Cause) bool {
 
 func (s *Summary) pauseBake(r Run, c Cause, why string) {
 	s.Headline = headline(why+", so the bake of "+lower(r.subject())+" is paused at "+c.Baked+".", "The bake is paused at "+c.Baked+".")
-	s.dropPause(r)
+	s.standStill(r)
 }
 
 func (s *Summary) failMigration(r Run, c Cause) {
 	_, to := r.Versions()
 	s.Headline = headline("The migration "+c.Name+" of "+r.product()+" "+to+" has failed.", "The migration "+c.Name+" has failed.")
-	s.Next = "The data is not fully migrated. Remove the cause, then run the migration again."
+	s.Next = "The data may be migrated in part. Remove the cause, then run the migration again."
+	if i := indexOf(s.Choices, kind.CommandFor("", "rollback")); i >= 0 && r.DataAfterRollback != "" {
+		s.Choices[i].Effect += "; " + r.DataAfterRollback
+	}
 	s.Evidence = []Evidence{parseReason("", c.Detail)}
 }
 
@@ -173,16 +177,29 @@ func windowText(r Run) string {
 // offerIgnore describes the choice that lifts a hold, and puts it first.
 func (s *Summary) offerIgnore(r Run, finding, effect string) {
 	command := kind.CommandFor(r.ID, "resume") + " --ignore " + finding
-	if i := slices.IndexFunc(s.Choices, func(c Choice) bool { return c.Command == command }); i >= 0 {
+	if i := indexOf(s.Choices, command); i >= 0 {
 		s.Choices[i].Effect = effect
 	}
-	s.Choices = resumeFirst(s.Choices)
-	s.dropPause(r)
+	s.Choices = toFront(s.Choices, command)
+	s.standStill(r)
 }
 
-// dropPause leaves out the choice to pause a run that stands still already.
-func (s *Summary) dropPause(r Run) {
+// standStill fits the choices to a run that has no current step.
+func (s *Summary) standStill(r Run) {
 	s.Choices = slices.DeleteFunc(s.Choices, func(c Choice) bool { return c.Command == kind.CommandFor(r.ID, "pause") })
+	if i := indexOf(s.Choices, kind.CommandFor(r.ID, "unstage")); i >= 0 {
+		s.Choices[i].Effect = plainEffect(s.Choices[i].Command)
+	}
+}
+
+// absence names what some hosts have not returned from.
+func (r Run) absence(hosts []string) string {
+	for _, n := range r.Nodes {
+		if slices.Contains(hosts, n.Name) && n.work().Stage != model.HostRebooting {
+			return "a turn"
+		}
+	}
+	return "a reboot"
 }
 
 // addLaterWaits names the causes that remain when the first has ended.

@@ -63,7 +63,9 @@ type Run struct {
 	Point          *PointOfNoReturn       `json:"point-of-no-return,omitzero"`
 	UndoWarning    string                 `json:"undo-warning,omitzero"`
 	UnstageWarning string                 `json:"unstage-warning,omitzero"`
-	ServiceBackups []model.ServiceBackup  `json:"service-backups,omitzero"`
+	// DataAfterRollback says what a rollback does to the changes of the migrations. It is empty until one has begun.
+	DataAfterRollback string                `json:"data-after-rollback,omitzero"`
+	ServiceBackups    []model.ServiceBackup `json:"service-backups,omitzero"`
 
 	// These are for hosts.
 	Hosts      *model.HostRun   `json:"hosts,omitzero"`

@@ -13,7 +13,7 @@ import (
 // requests to each other.
 func servicesText(r Run) string {
 	if r.ofTheseus() {
-		return probesText(r)
+		return strings.Trim(probesText(r)+untouchedText(r), "; ")
 	}
 	var down, healthyOn []string
 	var parts []string
@@ -31,7 +31,7 @@ func servicesText(r Run) string {
 		parts = slices.Insert(parts, 0, agree(down, "is", "are")+" healthy on no host")
 	}
 	if out = slices.Compact(natural.Sorted(out)); len(out) > 0 {
-		parts = append(parts, agree(out, "is", "are")+" out")
+		parts = append(parts, agree(out, "is", "are")+" out of service")
 	}
 	healthyOn = slices.Compact(natural.Sorted(healthyOn))
 	switch {
@@ -49,6 +49,13 @@ func everyHost(n int) string {
 		return "the only host"
 	}
 	return "all " + model.Counted(n, "host")
+}
+
+func untouchedText(r Run) string {
+	if len(r.Health) == 0 {
+		return ""
+	}
+	return "; an upgrade of Theseus restarts no other service"
 }
 
 func probesText(r Run) string {

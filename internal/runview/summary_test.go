@@ -34,7 +34,7 @@ func TestSummarize_FailedPatch(t *testing.T) {
 		want         []string
 	}{
 		{"undone", ill, undone, []string{"The update of libpq5 broke patroni on n2, and was undone. No other host was changed.\n",
-			"n2 needs no repair", "n2: failed: 1 update undone, still has jq 1 -> 2, healthy again"}},
+			"n2 needs no repair", "n2: failed: 1 update undone, still installed: jq 1 -> 2, healthy again"}},
 		{"several suspects", ill, func(w *model.HostWork) { undone(w); w.Blame = nil }, []string{"The patch broke patroni on n2"}},
 		{"no suspect", ill, func(w *model.HostWork) { undone(w); w.Blame = &model.Blame{} }, []string{"The patch failed on n2, and was undone."}},
 		{"the undo fails", ill + "; the undo has failed: dpkg is locked", func(w *model.HostWork) { w.Undo.Result = model.UndoFailed },
@@ -42,10 +42,10 @@ func TestSummarize_FailedPatch(t *testing.T) {
 		{"the suspect stays", ill, func(w *model.HostWork) {
 			w.Undo.Stays = []model.Staying{{Packages: []string{"libpq5"}, Why: "a new series"}}
 		},
-			[]string{"The patch failed on n2, and was not undone.", "no undo of libpq5 (a new series)", "still has libpq5 1 -> 2, jq 1 -> 2"}},
+			[]string{"The patch failed on n2, and was not undone.", "no undo of libpq5 (a new series)", "still installed: libpq5 1 -> 2, jq 1 -> 2"}},
 		{"in the bake", "during the bake: " + ill, func(*model.HostWork) {}, []string{"The patch failed in its bake on n2, and was not undone."}},
 		{"given up", "given up by eve", func(w *model.HostWork) { w.Stage = model.HostRebooting },
-			[]string{"because n2 did not return from its turn", "Bring n2 back", "theseus system ha remove n2"}},
+			[]string{"n2 did not return from a reboot", "the console of n2", "theseus system ha remove n2"}},
 		{"unchanged", "apt is locked", func(w *model.HostWork) { w.Packages = nil }, []string{"failed on n2 without changing a package"}},
 	} {
 		text := Summarize(failedPatch(c.reason, c.change)).Text()
@@ -67,12 +67,13 @@ func TestSummarize_EachUpdateHasItsReason(t *testing.T) {
 			{PackageVersion: model.PackageVersion{Package: "libssl3", Source: "openssl"}, Run: "r", Reason: `failed on n1: nginx has failed; the log of nginx ends with "x`},
 			{PackageVersion: model.PackageVersion{Package: "jq", Source: "jq"}, By: "eve", Reason: "it is slow"}}}
 	want := `Patched 1 of 2 hosts: 1 update installed, 4 updates left out.
+Needs you: no
 n1: done: 1 update installed
 n2: left out of this run
-Left out: libssl3, openssl (withheld: failed on n1: nginx has failed)
-Left out: jq (withheld by eve: it is slow)
-Left out: zstd (the host holds it with apt-mark)
-Left out: vim (the host kept it back; ` + "`theseus host updates`" + ` says why)`
+Left out: libssl3, openssl on n1 (withheld after an earlier run failed on n1: nginx has failed)
+Left out: jq on n1 (withheld by eve: it is slow)
+Left out: zstd on n1 (the host holds it with apt-mark)
+Left out: vim on n1 (the host kept it back; ` + "`theseus host updates`" + ` says why)`
 	if got := Summarize(r).Text(); got != want {
 		t.Errorf("got:\n%s", got)
 	}
@@ -101,7 +102,7 @@ func TestServicesText(t *testing.T) {
 		"healthy on all 2 hosts, as last reported":                 {{Service: "a", Healthy: both}},
 		"a is not healthy on n2; otherwise healthy, on n1":         {{Service: "a", Healthy: both[:1], Unhealthy: both[1:]}},
 		"a is healthy on no host; otherwise healthy, on n1 and n2": {{Service: "a", Unhealthy: both}, {Service: "b", Healthy: both}},
-		"n1 and n2 are out": {{Service: "a", Unknown: both}},
+		"n1 and n2 are out of service":                             {{Service: "a", Unknown: both}},
 	} {
 		if got := servicesText(Run{Service: "a", Health: health}); got != want {
 			t.Errorf("got %q, want %q", got, want)

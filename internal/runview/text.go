@@ -18,6 +18,7 @@ func (s Summary) Text() string {
 		}
 	}
 	add("Services: ", s.Services)
+	add("", NeedsYouLine(s.NeedsYou))
 	add("Next: ", s.Next)
 	for _, c := range s.Choices {
 		add("- ", c.String())
@@ -27,7 +28,7 @@ func (s Summary) Text() string {
 		hosts = append(hosts, natural.List(g.Hosts, 2*most)+": "+g.Result)
 	}
 	for _, l := range s.LeftOut {
-		leftOut = append(leftOut, natural.List(l.Packages, few)+" ("+l.Reason+")")
+		leftOut = append(leftOut, natural.List(l.Packages, few)+" on "+natural.List(l.Hosts, few)+" ("+l.Reason+")")
 	}
 	for _, n := range s.Notes {
 		notes = append(notes, n.String())
@@ -42,6 +43,14 @@ func (s Summary) Text() string {
 	add("Cause: ", causes...)
 	add("Log of ", logs...)
 	return strings.Join(lines, "\n")
+}
+
+// NeedsYouLine returns the line of Text that says whether a person must act.
+func NeedsYouLine(needed bool) string {
+	if needed {
+		return "Needs you: yes"
+	}
+	return "Needs you: no"
 }
 
 // Line renders a summary for a list of runs: the headline, and the first cause.

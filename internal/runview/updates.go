@@ -155,6 +155,9 @@ func WithheldReason(entry model.Withheld) string {
 	if entry.ByHand() {
 		return "withheld by " + entry.By + ": " + entry.Reason
 	}
+	if strings.HasPrefix(entry.Reason, "failed on ") {
+		return "withheld after an earlier run " + CauseOf(entry.Reason)
+	}
 	return "withheld: " + CauseOf(entry.Reason)
 }
 

@@ -1,8 +1,6 @@
 package runview
 
 import (
-	"slices"
-
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
@@ -21,6 +19,12 @@ func endedUpgrade(r Run) Summary {
 	case r.Status == "failed":
 		s.Headline = failedUpgradeText(r)
 		s.Next = sentences(nextAfterFailedUpgrade(r, s.Choices), s.Next)
+		if len(r.At(model.StepDone, model.StepFailed)) == 0 { // every member runs its old version
+			s.Choices = toFront(s.Choices, kind.CommandFor("", "unstage"))
+		}
+		if r.RollBack == model.BackDone && r.DataAfterRollback != "" {
+			s.Notes = []Note{{Text: "its migrations have ended: " + r.DataAfterRollback}}
+		}
 	case len(r.Causes) > 0 && r.Causes[0].Kind == CauseMigration:
 		s.failMigration(r, r.Causes[0])
 	case r.FinalState == "" || len(r.FinalState) >= HeadlineLimit:
@@ -65,7 +69,7 @@ func failedUpgradeText(r Run) string {
 
 // offers reports whether a subcommand of `theseus system upgrade` is among the choices.
 func offers(choices []Choice, verb string) bool {
-	return slices.ContainsFunc(choices, func(c Choice) bool { return c.Command == kind.CommandFor("", verb) })
+	return indexOf(choices, kind.CommandFor("", verb)) >= 0
 }
 
 func nextAfterFailedUpgrade(r Run, choices []Choice) string {
@@ -79,7 +83,7 @@ func nextAfterFailedUpgrade(r Run, choices []Choice) string {
 	case len(ahead) > 0 && offers(choices, "rollback"):
 		return "Two versions run now. Roll the upgrade back, or remove the cause and try again."
 	case len(reverted) > 0 && len(ahead) == 0 && r.allHealthy():
-		return "Nothing needs a repair. Replace the package, or remove the cause and try again."
+		return "The old version runs. Stage a corrected package, or remove the cause and try again."
 	}
 	return "Remove the cause, then try again."
 }

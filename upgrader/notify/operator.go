@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -74,8 +75,9 @@ func withCall(n model.Notice, run *model.Upgrade, calls []model.OperatorCall) mo
 		return n
 	}
 	call := calls[i]
+	n.Text = strings.Replace(n.Text, runview.NeedsYouLine(false), runview.NeedsYouLine(true), 1)
 	if !strings.Contains(n.Text, call.Command) {
-		n.Text += "\nNeeds you: " + call.Text
+		n.Text += "\nTo do: " + call.Text
 	}
 	n.About.NeedsOperator = true
 	if n.Type == model.NoticeFailed { // a wait has choices of its own

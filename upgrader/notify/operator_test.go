@@ -59,7 +59,7 @@ func TestSearch_ReportsItsResult(t *testing.T) {
 			t.Fatalf("with the suspects %s, the messages are %+v", suspects, all)
 		}
 		for _, n := range all {
-			if needsOperator(n, u) || !strings.HasPrefix(n.Text, "The update of bad failed on n1, and was undone.\nNext: That is the bad update") {
+			if needsOperator(n, u) || !strings.HasPrefix(n.Text, "The update of bad failed on n1, and was undone.\nNeeds you: no\nNext: That is the bad update") {
 				t.Errorf("the message is %+v", n)
 			}
 		}

@@ -276,7 +276,11 @@ func describeState(up *model.Upgrade, r model.MigrationReport, all []model.Job, 
 }
 
 func rolledBackText(up *model.Upgrade) string {
-	left := "their changes were undone"
+	return fmt.Sprintf("the upgrade to %s was rolled back, and its migrations ended: %s", up.Archive.Version, dataAfterRollback(up))
+}
+
+func dataAfterRollback(up *model.Upgrade) string {
+	left := "their changes are undone"
 	stays := func(m model.Migration) bool { return m.Phase == model.Migrate && !m.Undo }
 	if up.OfServices() || slices.ContainsFunc(up.Archive.Migrations, stays) {
 		left = "changes that cannot be undone stay, and the previous version reads them"
@@ -284,7 +288,7 @@ func rolledBackText(up *model.Upgrade) string {
 	if offline := len(up.Archive.MigrationsOf(model.Offline)); offline > 0 && offline == len(up.Archive.Migrations) {
 		left = "the data fits the previous version"
 	}
-	return fmt.Sprintf("the upgrade to %s was rolled back, and its migrations ended: %s", up.Archive.Version, left)
+	return left
 }
 
 func beingRolledBack(up *model.Upgrade) string {

@@ -73,6 +73,9 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	if up.Proof != nil {
 		r.Proof = proofOf(p)
 	}
+	if len(lastRun(up, transcript.KindMigration)) > 0 {
+		r.DataAfterRollback = dataAfterRollback(up)
+	}
 	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
 	r.Causes = causesOf(p)
 }

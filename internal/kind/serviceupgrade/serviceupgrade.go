@@ -24,7 +24,7 @@ var Kind = spec.Kind{
 		AfterCompletion: "stage a package of the same or a later version",
 		Choices: spec.Choices{
 			Rollback: "theseus system upgrade rollback: every host is reverted to its previous version",
-			Complete: "theseus system upgrade complete: it cannot be rolled back any more",
+			Complete: self.Kind.Choices.Complete,
 			Stop:     self.Kind.Choices.Stop,
 			Discard:  self.Kind.Choices.Discard,
 		},

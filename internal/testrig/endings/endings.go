@@ -90,3 +90,25 @@ func WantGolden(t *testing.T, name, text string, update bool) {
 		t.Errorf("%s differs (error: %v); if that is intended, run the test with -update:\n%s", file, err, text)
 	}
 }
+
+// WantOneScreen checks that a screen has at most 100 columns, and 24 lines apart from its table of updates.
+func WantOneScreen(t *testing.T, screen string) {
+	t.Helper()
+	lines := 0
+	inTable := false
+	for line := range strings.Lines(strings.TrimSpace(screen)) {
+		line = strings.TrimRight(line, " \n")
+		if strings.HasPrefix(line, "LEFT OUT ") || line == "" {
+			inTable = line != ""
+		}
+		if !inTable {
+			lines++
+		}
+		if len(line) > 100 {
+			t.Errorf("this line has more than 100 columns: %s", line)
+		}
+	}
+	if lines > 24 {
+		t.Errorf("the screen has %d lines:\n%s", lines, screen)
+	}
+}

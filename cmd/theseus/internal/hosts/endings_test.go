@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"flag"
-	"slices"
 	"strings"
 	"testing"
 
@@ -22,11 +21,7 @@ func TestEndings_Screens(t *testing.T) {
 		profile.Params["calls"] = e.Patching.Calls
 		screen := rendered(t, "table", runs.WhyTable, profile)
 		endings.WantGolden(t, name, screen, *update)
-
-		lines := strings.Split(strings.TrimSpace(screen), "\n")
-		if len(lines) > 24 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 }) {
-			t.Errorf("the screen does not fit 24 lines of 100 columns:\n%s", screen)
-		}
+		endings.WantOneScreen(t, screen)
 		if len(e.Approval.Updates) == 0 {
 			return
 		}

@@ -23,7 +23,7 @@ const NotesShown = 4
 type screen struct {
 	run runview.Run
 	runview.Summary
-	otherCalls int // the number of calls that are not about this run
+	otherCall bool // a person is needed for something other than this run
 }
 
 func screenOf(r runview.Run, calls ...model.OperatorCall) screen {
@@ -32,7 +32,7 @@ func screenOf(r runview.Run, calls ...model.OperatorCall) screen {
 		if call.Run == r.ID && r.ID != "" {
 			s.Summary = s.WithCall(r, call)
 		} else {
-			s.otherCalls++
+			s.otherCall = true
 		}
 	}
 	return s
@@ -64,13 +64,12 @@ func (s screen) writeBody(w io.Writer) {
 }
 
 func (s screen) writeSteps(w io.Writer) {
-	needed := table.Yes(s.NeedsYou)
-	if s.otherCalls > 0 {
-		needed += "; apart from this run, `theseus status` shows " + model.Counted(s.otherCalls, "reason") + " to act"
-	}
-	table.Row(w, "needs you", needed)
+	table.Row(w, "needs you", table.Yes(s.NeedsYou))
 	table.Brief(w, "next", s.Next)
 	WriteChoices(w, s.Choices)
+	if s.otherCall {
+		table.Row(w, "also", "something else needs you: see `theseus status`")
+	}
 }
 
 // WriteChoices writes the steps that an operator can take, each on a line of its own.
@@ -122,7 +121,7 @@ func (s screen) writeNotes(w io.Writer) {
 	}
 	table.Brief(w, "note", table.First(w, notes, NotesShown)...)
 	table.Brief(w, "superseded", table.First(w, s.run.Superseded, NotesShown)...)
-	table.Brief(w, "issue", table.First(w, s.Issues, 2)...)
+	table.Brief(w, "other issue", table.First(w, s.Issues, 2)...)
 	table.Brief(w, "staging", s.run.Staging)
 	if point := s.run.Point; point != nil {
 		table.Brief(w, "no return", point.When...)
