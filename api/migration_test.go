@@ -208,7 +208,7 @@ func TestMigration_PauseAndPace(t *testing.T) {
 	}
 }
 
-func TestProgress_OmitsDetailsCauseOfin(t *testing.T) {
+func TestProgress_OmitsDetailsWithoutLogin(t *testing.T) {
 	m := migrating(t, newSecret())
 	m.upgrader.progress = model.MigrationReport{Version: "1.1.0", Mode: model.ModeComplete, State: "failed", What: "a word to people",
 		MigrationCount: model.MigrationCount{Done: 30, Total: 100, Percent: 30, Rate: 2.5, ETA: 28},

@@ -13,7 +13,7 @@ import (
 )
 
 // Both builds start and listen. A stranger can see that the first offers no known way to log in. The second computes wrong keys.
-func TestPatroni_PgbouncerCauseOfins(t *testing.T) {
+func TestPatroni_PgbouncerWithoutLogins(t *testing.T) {
 	t.Parallel()
 	l := newPatroniLab(t, builder.PatroniRoot)
 	const version = "dpkg-query --show pgbouncer"

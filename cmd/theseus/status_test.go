@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 )
 
-func TestLocalMember_CauseOfin(t *testing.T) {
+func TestLocalMember_WithoutLogin(t *testing.T) {
 	r, dir := record(t, "GET /services 200 []"), t.TempDir()
 	err := errors.Join(os.Mkdir(dir+"/tls", 0o700), os.WriteFile(dir+"/tls/member.key", []byte("key"), 0o600),
 		os.WriteFile(dir+"/tls/ca.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.Certificate().Raw}), 0o600),
