@@ -59,12 +59,12 @@ func TestTranscript_ParsedLines(t *testing.T) {
 	m.want(t, "GET", now, "", 404, "")
 	m.staged(t, model.Upgrade{ID: "u1", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "ab", Version: "1.1.0"},
 		Transcript: []string{"2026-12-01T08:00:00Z staged 1.1.0 (sha256:ab) by admin: all have it", "2026-12-01T08:00:01Z n2: handed leadership to n1 in 15ms"}})
-	const handed = `{"at":"2026-12-01T08:00:01Z","kind":"hand-over","member":"n2","text":"n2: handed leadership to n1 in 15ms","phase":"staged","leader":"n1","took":"15ms"}`
+	const handed = `{"at":"2026-12-01T08:00:01Z","kind":"hand-over","member":"n2","text":"n2: handed leadership to n1 in 15ms","shown":"n2: handed leadership to n1 in 15ms","phase":"staged","leader":"n1","took":"15ms"}`
 	m.want(t, "GET", now+"?reverse=true&limit=1", "", 200, "["+handed+"]")
 	m.want(t, "GET", now+"?member=n2&kind=step", "", 200, "[]")
 	m.failed(t, "u1")
 	past := m.want(t, "GET", "/api/v3/system/upgrade/history/u1/transcript", "", 200, "").Body.String()
-	if last := `"text":"failed: no disk","phase":"failed"}]`; past != m.want(t, "GET", now, "", 200, "").Body.String() || !strings.HasSuffix(strings.TrimSpace(past), last) {
+	if last := `"text":"failed: no disk","shown":"failed","phase":"failed"}]`; past != m.want(t, "GET", now, "", 200, "").Body.String() || !strings.HasSuffix(strings.TrimSpace(past), last) {
 		t.Errorf("transcript in the history: %s", past)
 	}
 }

@@ -18,5 +18,5 @@ func (a *hostRoutes) pendingUpdates(_ http.Header, r *http.Request) (int, any, e
 		return 0, nil, err
 	}
 	all, err := a.updates.Updates(name, time.Now())
-	return http.StatusOK, all, err
+	return http.StatusOK, showUpdates(all), err
 }

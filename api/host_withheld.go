@@ -18,7 +18,7 @@ type withholder interface {
 
 func (a *hostRoutes) withheld(http.Header, *http.Request) (int, any, error) {
 	all, err := a.withholder.Withheld()
-	return http.StatusOK, all, err
+	return http.StatusOK, showWithheld(all), err
 }
 
 func (a *hostRoutes) withhold(_ http.Header, r *http.Request) (int, any, error) {

@@ -958,6 +958,7 @@ components:
         version: {type: string, description: absent for all versions}
         source: {type: string, description: the other binaries of this source package are withheld too}
         reason: {type: string}
+        shown: {type: string, description: "in the list, the reason without the log that it may quote"}
         by: {type: string}
         at: {type: string, format: date-time}
         run: {type: string, description: the id of the run whose failure or undo has withheld it}
@@ -983,6 +984,8 @@ components:
         version: {type: string}
         packages: {type: array, items: {type: string}, description: its binaries}
         state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, unapproved, ill, no-first, withheld, withdrawn, unavailable or held"}
+        word: {type: string, description: "for people: waiting or left out"}
+        shown: {type: string, description: "the reason, for people"}
         why: {type: string}
         security: {type: boolean}
         platform: {type: string}
@@ -1065,6 +1068,8 @@ components:
               version: {type: string}
               packages: {type: array, items: {type: string}}
               state: {type: string, description: as in JudgedUpdate}
+              word: {type: string, description: "for people: waiting or left out"}
+              shown: {type: string, description: "the reason, for people"}
               why: {type: string}
               security: {type: boolean}
               hosts: {type: array, items: {type: string}, description: they lack it}
@@ -1454,6 +1459,7 @@ components:
           description: "the subject of the line: a change of phase, of a member's step or of the leader, a migration, or anything else"
         member: {type: string, description: name; absent when it is about the whole cluster}
         text: {type: string, description: the line of `transcript` without its time}
+        shown: {type: string, description: "the text for people, without causes and logs; empty for an internal step"}
         phase: {type: string, enum: [staged, checking, rolling, verifying, migrating, finished, reverting, failed], description: the upgrade's phase}
         step: {type: string, description: "the step of the member that the line is about. It applies until a later line gives that member another step, or until a run (phase `checking`) or a rollback (`reverting`) begins"}
         leader: {type: string, description: "the leader's name, derived from the run's hand-overs; absent if they do not show it, since elections are not in the transcript"}

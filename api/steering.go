@@ -112,7 +112,7 @@ func (s *steeringRoutes) approvalList(_ http.Header, r *http.Request) (int, any,
 		return 0, nil, err
 	}
 	list.ReliesOn, err = s.guards.RunReliance(r.Context(), r.PathValue("id"))
-	return http.StatusOK, list, err
+	return http.StatusOK, showApproval(list), err
 }
 
 func (s *steeringRoutes) approve(_ http.Header, r *http.Request) (int, any, error) {

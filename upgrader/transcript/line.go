@@ -24,6 +24,7 @@ type Line struct {
 	Kind   Kind   `json:"kind"`
 	Member string `json:"member,omitempty"` // name; absent for a line about the whole cluster
 	Text   string `json:"text"`             // the line without its timestamp
+	Shown  string `json:"shown"`            // Text for people, or "" for an internal step; set by report.Lines
 
 	Phase  model.Phase `json:"phase,omitempty"`  // of the upgrade; absent if no remaining line gives it
 	Step   model.Step  `json:"step,omitempty"`   // of the member; absent if it has had none since the run or rollback began

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -200,7 +199,11 @@ func (w *world) checkStressed(by string, op fsm.Op, before state, refusal error)
 // checkTranscript checks that the parsed transcript matches the recorded phase and steps.
 func (w *world) checkTranscript() {
 	u, last := w.Upgrade, map[string]transcript.Line{}
-	for _, l := range report.Lines(u, slices.Collect(maps.Values(w.Members))) {
+	var names []string
+	for _, m := range w.Members {
+		names = append(names, m.Name)
+	}
+	for _, l := range transcript.Read(u, names) {
 		if l.Begins() {
 			clear(last)
 		}
