@@ -102,7 +102,7 @@ func TestDashboard_Patch(t *testing.T) {
 	check(t, p.Visit("Hosts"))
 	planRun(t, p, "Patch the hosts")
 	watchPatch(t, p)
-	shows(t, p, "The patch of the hosts has failed", "<b>no</b> room", "Changed packages", "Planned packages")
+	shows(t, p, "The patch failed on", "<b>no</b> room", "Changed packages", "Planned packages")
 	hides(t, p, "Roll back")
 	check(t, p.Visit("Hosts"))
 	shows(t, p, "had no turn", "Pending updates", "notes security unknown\t1.1.1 → 1.2.0")

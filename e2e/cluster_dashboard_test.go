@@ -110,7 +110,7 @@ func TestDashboard_Upgrade(t *testing.T) {
 	}
 	check(t, p.Visit("Now"))
 	check(t, p.Reload())
-	check(t, p.Await("All 3 members run 1.1.0"))
+	check(t, p.Await("Every member runs 1.1.0"))
 	check(t, p.Await("Complete now"))
 	checkAccessible(t, p)
 	check(t, p.Visit("History"))
@@ -121,7 +121,7 @@ func TestDashboard_Upgrade(t *testing.T) {
 	answer, err := c.Do(testContext(t), c.Members[1], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
 	answered(t, answer, err, 201)
 	v := dashboard(t, b, c.Members[1], browser.Phone, "guest", "looks only")
-	check(t, v.Await("All 3 members run 1.1.0"))
+	check(t, v.Await("Every member runs 1.1.0"))
 	if text := must[string](t)(v.Text()); strings.Contains(text, "Complete now") || strings.Contains(text, "Roll back to") {
 		t.Errorf("a viewer is offered forbidden actions:\n%s", text)
 	}

@@ -105,7 +105,7 @@ func (l weekLab) approve() {
 	shows(l.t, l.page, "Patching needs you", "Awaiting approval\n4")
 	l.opens("Withhold billing", "reason", "not before the annual accounts")
 	l.confirms("Withhold")
-	l.sees("updates", "Awaiting approval\n3", "Withheld\n1")
+	l.sees("updates", "Awaiting approval\n3", "Left out\n1")
 
 	l.opens("Set a blackout", "name", "sale", "until", dayIn(1), "on", "env=production", "reason", "<b>big</b> sale")
 	l.confirms("Save the blackout")
@@ -146,7 +146,7 @@ func (l weekLab) undoBadUpdate() {
 	l.opens("Undo the patch")
 	l.sees("undo", "Start the undo", "1.2.0 → 1.1.0\tn1")
 	l.confirms("Start the undo")
-	l.sees("undone", "undo of a patch: completed", "Withheld\n3", "quiet", "Patching needs nobody")
+	l.sees("undone", "undo of a patch: completed", "Left out\n3", "quiet", "Patching needs nobody")
 	l.wantVersions("notes", everywhere("1.1.0"))
 	l.wantVersions("cart", everywhere("1.1.0"))
 }
@@ -156,7 +156,7 @@ func (l weekLab) planByHand() {
 	l.savesSchedule()
 	l.opens("Allow search")
 	check(l.t, l.page.ConfirmWarned("Allow", "only after a new approval"))
-	shows(l.t, l.page, "Withheld\n2")
+	shows(l.t, l.page, "Left out\n2")
 	l.opens("Patch the hosts", "source", "no schedule")
 	shows(l.t, l.page, "no update is tried on staging")
 	check(l.t, l.page.Click("Dry run"))

@@ -65,9 +65,9 @@ func TestDashboard_RendersBriefAndFaultStates(t *testing.T) {
 	const slowMember = `{members: [{name: "n1", impact: {"out-of-service": "0s", "failed-probes": 0, series: [{at: "2026-01-01T00:00:00Z", "slowest-ms": 400, failed: 0}]}}]}`
 	const staged = `upgrade: {status: "staged", "to-version": "1.1.0", actions: [{id: "start", effect: "it starts"}]}, session: {may: () => true}`
 	for _, row := range []struct{ part, props, has, lacks string }{
-		{"Waiting", `{wait: {` + wait + `, timeout: true}}`, "timeout at", "fails"},
-		{"Waiting", `{wait: {` + wait + `, timeout: true, why: "n3 is down"}}`, "At the timeout the upgrade fails.", "Then"},
-		{"Waiting", `{wait: {` + wait + `, then: "the member is done"}}`, "Then the member is done.", "timeout"},
+		{"Waiting", `{run: {nodes: [], "waiting-for": {` + wait + `, timeout: true}}}`, "timeout at", "fails"},
+		{"Waiting", `{run: {nodes: [], "waiting-for": {` + wait + `, timeout: true, why: "n3 is down"}}}`, "At the timeout the upgrade fails.", "Then"},
+		{"Waiting", `{run: {nodes: [], "waiting-for": {` + wait + `, then: "the member is done"}}}`, "Then the member is done.", "timeout"},
 		{"Impact", slowMember, `<rect class="slow"`, `<rect class="bad"`},
 		{"Impact", slowMember, `<i class="bad"></i>a request failed`, `<td class="bad"`},
 		{"Impact", slowMember, "<td>none</td>", "<td>0 ms"},

@@ -140,7 +140,7 @@ func TestEstate_100Hosts(t *testing.T) {
 		}
 		check(p.Visit("Estate")) // waits until the dialog has closed
 		check(p.Picture(t.ArtifactDir() + "/estate-" + name + ".png"))
-		got, err := p.Value(`[document.querySelectorAll(".bars li").length, ...document.body.innerText.match(/Give up \w+/g)]`)
+		got, err := p.Value(`[document.querySelectorAll(".bars li").length, ...document.body.innerText.match(/Give up host\w+/g)]`)
 		if want := `[100,"Give up host40"]`; got != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}

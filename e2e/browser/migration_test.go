@@ -86,9 +86,6 @@ func TestHeadline_AutomaticRollback(t *testing.T) {
 	up.Back = model.BackDone
 	up.Final = "rolled back to 1.0.0; cause: n1: shop is not healthy"
 	o := watchShop(t, up, nil)
-	o.check(o.Await("Rolled back to shop"))
-	got, err := o.Value(`document.querySelector(".headline p").innerText`)
-	if !strings.HasPrefix(got, `"Cause: n1: shop is not healthy. `) {
-		t.Errorf("the headline goes on with %s: %v", got, err)
-	}
+	o.showsOnce("The upgrade of shop to 2.0.0 failed, and was rolled back to 1.0.0.")
+	o.showsOnce("n1: shop is not healthy")
 }

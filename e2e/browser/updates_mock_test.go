@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -33,9 +34,23 @@ func mockUpdates() (all []model.PendingUpdate) {
 	add(model.UpdateUnproven, "", inHours(200), "host80 does not have it yet", "curl", "tzdata")
 	add(model.UpdateBaking, "staging", inHours(70), "it has baked for 2h of 72h", "postgresql-15", "linux-signed-amd64")
 	add(model.UpdateUnapproved, "staging", "", "nobody has approved it", "haproxy", "openssl")
-	add(model.UpdateHeld, "", "", "the host leaves it out (held)", "docker.io")
+	add(model.UpdateHeld, "", "", "the host holds it with apt-mark", "docker.io")
 	for i := range 94 {
 		add(model.UpdateProven, "prod", inHours(0), "", fmt.Sprint("library", i))
+	}
+	return all
+}
+
+type wordedUpdate struct {
+	model.PendingUpdate
+	Word  string `json:"word"`
+	Shown string `json:"shown"`
+}
+
+// worded adds the words for people, as the API does.
+func worded(updates []model.PendingUpdate) (all []wordedUpdate) {
+	for _, u := range updates {
+		all = append(all, wordedUpdate{u, runview.UpdateWord(u.JudgedUpdate), runview.UpdateReason(u.JudgedUpdate)})
 	}
 	return all
 }
@@ -88,7 +103,7 @@ func answersOfUpdates() map[string]any {
 	answers := answersOf(mockEstate())
 	maps.Copy(answers, map[string]any{
 		"hosts/status":          mockStatus(),
-		"hosts/updates":         model.HostUpdates{Updates: updates, Unknown: []string{"host98"}},
+		"hosts/updates":         map[string]any{"updates": worded(updates), "unknown": []string{"host98"}},
 		"hosts/withheld":        []model.Withheld{suspect("redis"), suspect("zlib")},
 		"hosts/schedules":       []model.PatchScheduleStatus{{PatchSchedule: schedule, By: "ann", Next: inHours(6)}},
 		"blackouts":             []model.BlackoutStatus{{Blackout: blackout, By: "ann", State: model.BlackoutPlanned, Hosts: hostNames(0, 80)}},

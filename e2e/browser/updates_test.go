@@ -79,7 +79,7 @@ func (o operator) submits(button, confirm string, fields ...string) {
 
 func TestUpdates_100Hosts(t *testing.T) {
 	o := newOperator(t, answersOfUpdates(), Desk)
-	o.sees("updates", "Patching needs you: 4 calls", "Spreading\n94", "Withheld\n3", "Time to become healthy", "blackout fair\n", "shop for",
+	o.sees("updates", "Patching needs you: 4 calls", "Spreading\n94", "Left out\n3", "Time to become healthy", "blackout fair\n", "shop for",
 		"meets the blackout fair", "The updates of host98 are unknown", "sudo apt-mark unhold docker.io", "Pause", "etcd is not healthy")
 	text, err := o.Text()
 	o.check(err)
@@ -168,7 +168,7 @@ func TestUpdates_PhoneWithFailedRead(t *testing.T) {
 	answers := answersOfUpdates()
 	delete(answers, "hosts/withheld")
 	o := newOperator(t, answers, Screen{Width: Phone.Width, Height: Phone.Height, Dark: true})
-	o.sees("phone", "Withheld\n?", "The withheld versions are unknown", "Spreading\n94", "Time to become healthy", "Pause")
+	o.sees("phone", "Left out\n?", "The withheld versions are unknown", "Spreading\n94", "Time to become healthy", "Pause")
 }
 
 func TestUpdates_SelfUpgradeKeepsShip(t *testing.T) {

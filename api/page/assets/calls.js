@@ -94,6 +94,11 @@ const buttons = {
   "unscheduled": [relabel, addSchedule],
 };
 
+export const callOf = (calls, id) => calls?.find((call) => call.wait?.run === id);
+
+// isInHeadline reports whether the headline of a call's run says the same as the call.
+export const isInHeadline = (call) => ["lost", "failed", "given-up", "unrepaired", "paused", "approval", "bake-silent"].includes(call.wait?.cause);
+
 export function buttonsOf(call, peers) {
   const [name, version] = call.version?.split("=") ?? [];
   const facts = { hosts: [], ...call.wait, schedule: call.schedule ?? "", undo: call.undo ?? call.wait?.run, name, version, peers };

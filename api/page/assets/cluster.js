@@ -6,6 +6,7 @@ export const way = ["waiting", "claimed", "draining", "leaving", "probation", "d
 
 // wordFor labels a step. With a host's work, the step leaving covers the installation, the restarts and the reboot.
 export function wordFor(step, work) {
+  if (step === "claimed") return "preparing";
   if (step !== "leaving") return step;
   return work ? (work.stage ?? "working") : "restarting";
 }

@@ -34,6 +34,9 @@ export function titleOf(past) {
   return `${past.service ? `${past.service} ` : ""}${past["from-label"] ?? past.from} → ${past["to-label"] ?? past.to}`;
 }
 
+// stateWord labels the state or the outcome of a run.
+export const stateWord = (state) => (state === "held" ? "not completed" : state);
+
 // healthOf returns a short label for the state of a host in the service list.
 export function healthOf(host) {
   if (host.Offline) return "unknown";

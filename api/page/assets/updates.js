@@ -1,22 +1,8 @@
-// The stage of the way in which each state of an update is shown. The members decide the states.
+// The stage of the way in which an update is shown. The members decide its state, and word it.
 
-const states = {
-  ready: { stage: "pending", title: "ready" },
-  unproven: { stage: "pending", title: "not proven yet" },
-  "no-first": { stage: "pending", title: "without a first host", bad: true },
-  untried: { stage: "pending", title: "on no first host" },
-  baking: { stage: "baking", title: "baking" },
-  ill: { stage: "baking", title: "on an unhealthy host", bad: true },
-  unapproved: { stage: "approval", title: "not approved" },
-  proven: { stage: "spreading", title: "proven" },
-  withheld: { stage: "withheld", title: "withheld" },
-  withdrawn: { stage: "withheld", title: "withdrawn" },
-  unavailable: { stage: "withheld", title: "replaced by a withheld version", bad: true },
-  held: { stage: "withheld", title: "held on the host" },
-};
+const stages = { baking: "baking", ill: "baking", unapproved: "approval", proven: "spreading" };
 
-// stateOf also shows a state of a later release.
-export const stateOf = ({ state }) => states[state] ?? { stage: "pending", title: state };
+const stageOf = ({ state, word }) => (word === "left out" ? "left-out" : (stages[state] ?? "waiting"));
 
 export const versionOf = (update) => `${update.source} ${update.version}`;
 
@@ -24,7 +10,7 @@ export const versionOf = (update) => `${update.source} ${update.version}`;
 export function byStage(updates) {
   const unproven = new Set(updates.filter(({ state }) => state === "unproven").map(versionOf));
   const spreads = (update) => update.state === "ready" && update.run && !unproven.has(versionOf(update));
-  return Map.groupBy(updates, (update) => (spreads(update) ? "spreading" : stateOf(update).stage));
+  return Map.groupBy(updates, (update) => (spreads(update) ? "spreading" : stageOf(update)));
 }
 
 // nameOf names an entry of the withheld versions.

@@ -4,7 +4,7 @@ import { html } from "../html.js";
 import { Prose } from "../parts/prose.js";
 import { Pending, Question } from "../parts/question.js";
 import { useOnce } from "../read.js";
-import { sentence, stateOf } from "../updates.js";
+import { sentence } from "../updates.js";
 
 // Approve sends the digest of the list that it shows. That list is read again only after a refusal, never under the reader's eyes.
 // With waives it ends the bake of a list that is approved already.
@@ -42,15 +42,18 @@ export function Approve({ desk, close, run, waives }) {
   <//>`;
 }
 
+const bakes = { untried: "never ran", unproven: "not passed" };
+
 // Row shortens nothing. A long list of CVEs is folded.
 function Row({ update }) {
   const { bake, cves = [], restarts = [], from = ["new"] } = update;
   const ids = partlyKnown(cves, !update["cves-unknown"], "none named");
+  const word = update.state === "unapproved" ? "to approve" : update.word;
   return html`<tr>
     <td title=${update.packages.join(", ")}><b>${update.source}</b>${update.security && html` <small>security</small>`}</td>
     <td>${from.join(", ")} → ${update.version}</td>
-    <td title=${update.why}>${bake === "baked" ? bake : html`<b>${bake}</b>`}<br />
-      <small>${stateOf(update).title}${update["approved-by"] && `, approved by ${update["approved-by"]}`}</small></td>
+    <td title=${update.shown}>${bake === "baked" ? bake : html`<b>${bakes[bake] ?? bake}</b>`}<br />
+      <small>${update["approved-by"] ? `approved by ${update["approved-by"]}` : word}</small></td>
     <td>${update["superseded-by"] ? html`<b>by ${update["superseded-by"]}</b>` : update.superseded}</td>
     <td title=${update["cves-unknown"]}>${cves.length > 3 ? html`<details><summary>${cves.length} ids</summary>${ids}</details>` : ids}</td>
     <td>${partlyKnown(update.reboot ? ["the host", ...restarts] : restarts, !update["restarts-unknown"], "nothing")}</td>

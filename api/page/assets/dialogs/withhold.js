@@ -30,7 +30,7 @@ function allow(sender, { package: name, version }) {
 
 export function Allow({ desk, close, entry }) {
   return html`<${Question} title="Allow ${nameOf(entry)}?" confirm="Allow" danger run=${() => allow(desk, entry)} close=${close}>
-    <p>It is withheld for this reason: ${entry.reason}</p>
+    <p>It is withheld for this reason: ${entry.shown ?? entry.reason}</p>
     <p>Later patches may install it, with the other binaries of its source.</p>
   <//>`;
 }

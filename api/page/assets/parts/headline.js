@@ -1,81 +1,47 @@
-// The cluster's state as one sentence and three numbers in fixed positions.
+// The cluster's state as one sentence and three numbers in fixed positions, with the summary of its run.
 import { quorumOf } from "../cluster.js";
-import { hostRunTitle, nounOf } from "../hosts.js";
+import { nounOf } from "../hosts.js";
 import { html } from "../html.js";
 import { impactOf } from "../impact.js";
 import { span, useClock } from "../moment.js";
-import { namesOf, ofService } from "../services.js";
+import { namesOf } from "../services.js";
 import { Icon } from "./icon.js";
 import { openMigration } from "./migrations.js";
 import { Prose } from "./prose.js";
+import { Summary, summaryOf } from "./summary.js";
 
-export function Headline({ seen, members, calls = 0 }) {
-  const { title, more } = sentence(seen, members);
-  return html`<header class="headline">
-    <div><h1 aria-live="polite">${title}</h1><p><${Prose} text=${more ?? ""} /></p></div>
-    <dl><${Numbers} seen=${seen} members=${members} calls=${calls} /></dl>
-  </header>`;
-}
-
-function sentence(seen, members) {
+// With called, a call below the headline has the next step.
+export function Headline({ seen, members, session, calls = 0, called }) {
   const { upgrade } = seen;
-  if (!upgrade || (upgrade.completed && upgrade.status === "finished")) return atRest(members);
-  if (upgrade.restart) return restarting(upgrade, members);
-  if (upgrade.hosts) return hostRun(upgrade);
-  const { of, from, to } = namesOf(upgrade);
-  const doing = (upgrade["working-state"] ?? "").replace(/^rolling back[^:]*: /, "");
-  switch (upgrade.status) {
-    case "staged":
-      return { title: `${of}${to} is staged on ${all(members)}`, more: "Every member has verified its own copy. Nothing has changed yet." };
-    case "finished":
-      return { title: of && !members.every(isThrough) ? `${members.filter(isThrough).length} of ${members.length} hosts run ${of}${to}` : `${all(members, "All")} run ${of}${to}`, more: unfinished(upgrade) };
-    case "failed":
-      if (upgrade.outcome === "rolled-back") return { title: `Rolled back to ${of}${from}`, more: `${whyBack(upgrade)}${serving(members)}` };
-      return { title: upgrade["roll-back"] === "failed" ? `The rollback to ${of}${from} has failed` : `The upgrade to ${of}${to} has failed`, more: `${upgrade["final-state"]}. ${serving(members)}` };
-  }
-  if (upgrade.paused) return { title: `Paused between ${of}${from} and ${to}`, more: `Asked by ${upgrade.paused.by}. ${serving(members)}` };
-  if (upgrade["roll-back"]) return { title: `Rolling back to ${of}${from}`, more: doing || "The current step ends first." };
-  const migration = openMigration(upgrade);
-  if (migration?.state === "failed") return { title: `The migration ${migration.name} of ${of}${to} has failed`, more: migration.error };
-  if (migration && !doing) return { title: `Migrating the data of ${of}${to}`, more: upgrade.migration.what };
-  return { title: doing ? `Upgrading ${of}${from} → ${to}` : `Checking ${of}${to} on ${all(members)}`, more: doing || upgrade["waiting-for"]?.what };
+  const rests = !upgrade || (upgrade.completed && upgrade.status === "finished");
+  const summary = !rests && summaryOf(upgrade);
+  const { title, more } = summary ? { title: summary.headline } : rests ? atRest(members) : atWork(upgrade, members);
+  const rest = { ...summary };
+  if (called) delete rest.next;
+  if (impactOf(members) && !upgrade?.hosts) delete rest.services; // the numbers count the same requests
+  return html`<header class="headline">
+    <div><h1 aria-live="polite">${title}</h1>${!summary && html`<p><${Prose} text=${more ?? ""} /></p>`}</div>
+    <dl><${Numbers} seen=${seen} members=${members} calls=${calls} /></dl>
+  </header>
+  <${Summary} summary=${rest} session=${session} />`;
 }
 
-// whyBack returns a sentence with the cause of a rollback, or "". The title has the beginning of the final state.
-function whyBack(upgrade) {
-  if (upgrade["asked-by"]) return `Asked by ${upgrade["asked-by"]}. `;
-  const cause = upgrade["final-state"].match(/; cause: (.*)/s)?.[1];
-  return cause ? `Cause: ${cause}. ` : "";
+const hostWork = { patch: "Patching the hosts", reboot: "Rebooting the hosts", undo: "Undoing a patch" };
+
+function atWork(upgrade, members) {
+  const { of, from, to } = namesOf(upgrade);
+  const doing = upgrade["working-state"]?.replace(/^rolling back[^:]*: /, "");
+  if (upgrade.status === "staged" && upgrade.hosts) return { title: "An offline patch of the hosts is staged", more: "Nothing has changed yet." };
+  if (upgrade.status === "staged") return { title: `${of}${to} is staged on ${all(members)}`, more: "Every member has verified its own copy. Nothing has changed yet." };
+  if (upgrade.paused) return { title: `Paused by ${upgrade.paused.by}`, more: doing };
+  if (upgrade.restart) return { title: `Restarting ${upgrade.service}`, more: doing };
+  if (upgrade.hosts) return { title: hostWork[nounOf(upgrade.hosts)], more: doing };
+  if (upgrade["roll-back"]) return { title: `Rolling back to ${of}${from}`, more: doing ?? "The current step ends first." };
+  if (openMigration(upgrade) && !doing) return { title: `Migrating the data of ${of}${to}`, more: upgrade.migration.what };
+  return { title: doing ? `Upgrading ${of}${from} → ${to}` : `Checking ${of}${to} on ${all(members)}`, more: doing };
 }
 
 const isThrough = (member) => ["done", "skipped"].includes(member.step);
-
-// unfinished describes the remaining work of an upgrade that is not completed.
-function unfinished(upgrade) {
-  if (ofService(upgrade) && !upgrade["rollback-possible"]) return "The upgrade is not completed, and cannot be rolled back.";
-  return upgrade.outcome === "soaking" ? "Soaking: the upgrade can still be rolled back, and completes automatically." : "The upgrade is not completed: it can still be rolled back.";
-}
-
-function restarting(upgrade, hosts) {
-  if (upgrade.status === "failed") return { title: `The restart of ${upgrade.service} has failed`, more: `${upgrade["final-state"]}. ${serving(hosts)}` };
-  if (upgrade.status === "finished") return { title: upgrade["final-state"], more: serving(hosts) };
-  return { title: upgrade.paused ? `The restart of ${upgrade.service} is paused` : `Restarting ${upgrade.service}`, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
-}
-
-function hostRun(upgrade) {
-  const name = `The ${hostRunTitle(upgrade.hosts)}`;
-  if (upgrade.status === "staged") return { title: "An offline patch of the hosts is staged", more: "Nothing has changed yet." };
-  if (upgrade.status !== "working") return { title: `${name} has ${upgrade.status}`, more: upgrade["final-state"] };
-  const doing = { patch: "Patching the hosts", reboot: "Rebooting the hosts", undo: "Undoing a patch" }[nounOf(upgrade.hosts)];
-  return { title: upgrade.paused ? `${name} is paused` : doing, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
-}
-
-// serving describes the version that the cluster ended up running.
-function serving(members) {
-  const versions = [...new Set(members.map((member) => member.version))].join(" and ");
-  if (members[0]?.service) return `Hosts run ${versions}.`;
-  return members.some((member) => member.offline) ? `Members run ${versions}.` : `${all(members, "All")} serve, on ${versions}.`;
-}
 
 function atRest(members) {
   const silent = members.filter((member) => member.offline).map((member) => member.name);

@@ -52,6 +52,7 @@ function Labels({ planks, upgrade }) {
 }
 
 function versions(member, state, upgrade) {
+  if (member.ofHosts) return member.version.split(",")[0]; // its card has the rest
   if (state !== "turn" || upgrade.restart || upgrade["from-version"] === upgrade["to-version"]) return member.version; // a restart or a patch keeps the version
   const [from, to] = [member.from ?? upgrade["from-version"], member.to ?? upgrade["to-version"]];
   return directionOf(upgrade) === "back" ? `${to} → ${from}` : `${from} → ${to}`;

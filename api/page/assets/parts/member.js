@@ -1,6 +1,5 @@
 // A member's card: its version and its progress in the upgrade.
 import { directionOf, hasTurn, plankOf, shortly } from "../cluster.js";
-import { causeOf, unsaid } from "../failure.js";
 import { html } from "../html.js";
 import { Moment, span } from "../moment.js";
 import { healthOf } from "../services.js";
@@ -9,6 +8,7 @@ import { Icon } from "./icon.js";
 import { Absence } from "./maintenance.js";
 import { Prose } from "./prose.js";
 import { Rail } from "./rail.js";
+import { summaryOf } from "./summary.js";
 import { WorkNotes } from "./work.js";
 
 const roles = { leader: "flag", follower: "ring", observer: "eye", host: "ring" };
@@ -16,7 +16,7 @@ const roles = { leader: "flag", follower: "ring", observer: "eye", host: "ring" 
 export function Member({ member, services, seen, session }) {
   const led = member.service ? [] : (services ?? []).filter((one) => one.Members.some((host) => host.Leader && host.Name === member.name));
   const { state } = plankOf(member, seen);
-  const reason = unsaid(seen.upgrade, causeOf(member));
+  const reason = !summaryOf(seen.upgrade) && reasonOf(member, seen.upgrade);
   const running = seen.upgrade && !["staged", undefined].includes(seen.upgrade.status) && member.step;
   return html`<article class="member ${state}" aria-label=${member.name}>
     <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${describeRole(member, services)}</span></header>
@@ -31,6 +31,9 @@ export function Member({ member, services, seen, session }) {
   </article>`;
 }
 
+// reasonOf prefers the summary's cause, which quotes no log.
+const reasonOf = (member, run) => run?.summary?.evidence?.find(({ host }) => host === member.name)?.cause ?? member.reason;
+
 function Version({ member, seen }) {
   const target = member.service ? hostTarget(member, seen.upgrade) : targetOf(seen.upgrade);
   return html`<p class="version"><b>${member.version}</b>
@@ -39,7 +42,7 @@ function Version({ member, seen }) {
 }
 
 const Work = ({ member, seen }) => html`<div><p class="version of-host"><b>${member.version}</b></p>
-  ${member.host && html`<${WorkNotes} work=${member.host} run=${seen.upgrade} />`}</div>`;
+  ${member.host && html`<${WorkNotes} work=${member.host} summary=${summaryOf(seen.upgrade)} />`}</div>`;
 
 // targetOf returns the version that members are moving to, or "" if there is none.
 function targetOf(upgrade) {

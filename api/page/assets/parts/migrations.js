@@ -13,7 +13,8 @@ export function Migrations({ seen, session }) {
   if (!open) return null;
   return html`<div class="migrations"><${Panel} title="Migrations" aside=${html`<a href="#/jobs">The whole log</a>`}>
     <ul>${seen.upgrade.migration.migrations.map((one) => html`<${Row} key=${one.name} ...${one} />`)}</ul>
-    <${LastLines} key=${open.job} id=${open.job} session=${session} news=${seen.news.jobs} />
+    <details open=${open.state !== "failed"}><summary>The end of its log</summary>
+      <${LastLines} key=${open.job} id=${open.job} session=${session} news=${seen.news.jobs} /></details>
   <//></div>`;
 }
 

@@ -5,6 +5,7 @@ import { shortID } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { useRead } from "../read.js";
+import { stateWord } from "../services.js";
 import { Panel } from "./panel.js";
 import { Prose } from "./prose.js";
 import { Some } from "./some.js";
@@ -16,7 +17,7 @@ export const UndoRun = ({ id, look, desk }) =>
 export function PastRuns({ desk, news }) {
   const read = useRead(desk.session, "runs", 15000, news);
   const rows = (read.data ?? []).filter((run) => !run.Open).map((run) => html`<li key=${run.ID}>
-    <div><p><b>${run.Title}: ${run.State}</b> <small><${Moment} at=${run.Ended} />, by ${run.By}</small></p>
+    <div><p><b>${run.Title}: ${stateWord(run.State)}</b> <small><${Moment} at=${run.Ended} />, by ${run.By}</small></p>
       <p class="work"><code>${shortID(run.ID)}</code> · <${Prose} text=${run.Detail ?? ""} /></p></div>
     ${run.Kind === "patch" && html`<${UndoRun} id=${run.ID} look="small" desk=${desk} />`}
   </li>`);

@@ -3,7 +3,7 @@ import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 
-const special = /(`[^`]+`|\d{4}-\d\d-\d\dT[\d:.]+Z|sha256:[0-9a-f]{64})/;
+const special = /(`[^`]+`|\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z| UTC)|sha256:[0-9a-f]{64})/;
 
 // A plain message may quote a reason or an alert's labels, so nothing in it is set as a command.
 export function Prose({ text, plain }) {
@@ -11,6 +11,7 @@ export function Prose({ text, plain }) {
     if (i % 2 === 0) return piece;
     if (piece.startsWith("`")) return plain ? piece : html`<code>${piece.slice(1, -1)}</code>`;
     if (piece.startsWith("sha256:")) return html`<code title=${piece}>${shortly(piece)}</code>`;
-    return isNaN(new Date(piece)) ? piece : html`<${Moment} at=${piece} />`;
+    const at = piece.replace(/ (.*) UTC/, "T$1Z");
+    return isNaN(new Date(at)) ? piece : html`<${Moment} at=${at} />`;
   });
 }

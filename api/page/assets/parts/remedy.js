@@ -10,11 +10,13 @@ const requests = [
   { command: /`theseus jobs resume ([\w-]+)`/, label: () => "Resume the job", path: (id) => `jobs/${id}/resume`, body: () => undefined, effect: "It continues where it was paused." },
 ];
 
-export function Remedy({ text, session }) {
+export const Remedy = ({ text, session }) => html`<${Prose} text=${text} /><${RemedyButtons} text=${text} session=${session} />`;
+
+export function RemedyButtons({ text, session }) {
   const found = session.may("operator") ? requests.filter(({ command }) => command.test(text)) : [];
-  return html`<${Prose} text=${text} />${found.map(({ command, label, path, body, effect }) => {
+  return found.map(({ command, label, path, body, effect }) => {
     const [, name] = text.match(command);
     const run = () => session.client.send("POST", path(name), body(name));
     return html`<div class="remedy" key=${label(name)}><${Act} label=${label(name)} title="${label(name)}?" run=${run}><p>${effect}</p><//></div>`;
-  })}`;
+  });
 }

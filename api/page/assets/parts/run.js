@@ -8,16 +8,17 @@ import { html } from "../html.js";
 import { Moment, span, useClock } from "../moment.js";
 import { describeOptions } from "../options.js";
 import { useRead } from "../read.js";
-import { packagelessName } from "../services.js";
+import { packagelessName, stateWord } from "../services.js";
 import { Act } from "./act.js";
 import { GiveUp } from "./maintenance.js";
 import { UndoRun } from "./past_runs.js";
 import { Prose } from "./prose.js";
+import { hasEnded, Summary, summaryOf } from "./summary.js";
 
 export const useOpenRuns = (session, news) => useRead(session, "runs?Open=true", 3000, news);
 
-// A brief run unfolds its time line only while it is at work.
-export function Run({ run, seen, desk, brief }) {
+// A brief run unfolds its time line only while it is at work. call is the call about it, if the screen has one.
+export function Run({ run, seen, desk, brief, call }) {
   const { session } = desk;
   const news = [run.State, run.Done, run.Detail].join();
   const { data, problem } = useRead(session, `runs/${run.ID}/status`, 15000, news);
@@ -25,20 +26,31 @@ export function Run({ run, seen, desk, brief }) {
   const params = data?.Params;
   const { on, ...options } = run.Selection ?? {};
   const title = on ? `${run.Title} on ${on}` : run.Title;
-  const end = params?.["expected-end"] ?? (run.State === "baking" && params?.["waiting-for"]?.until);
   return html`<section class="panel run" data-run=${run.ID} data-state=${run.State}>
     <header>
-      <h2><span>${run.State}</span> ${title}</h2>
+      <h2><span>${stateWord(run.State)}</span> ${title}</h2>
       <progress max=${run.Hosts.length} value=${run.Done} aria-label="hosts done" /><small>${run.Done} of ${run.Hosts.length} done</small>
       ${params && session.may("operator") && html`<${Buttons} run=${run} params=${params} title=${title} desk=${desk} />`}
     </header>
-    <p><${Prose} plain=${run.Status === "working"} text=${problem ?? run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>
+    ${problem ? html`<p>${problem}</p>` : html`<${Standing} run=${run} params=${params} call=${call} session=${session} />`}
     ${params?.superseded && html`<p><b>Superseded in the archive:</b> ${params.superseded.join(", ")}</p>`}
     <p class="work"><code>${shortID(run.ID)}</code> · by ${run.By}${
       describeOptions(options).map(([name, text]) => ` · ${name.toLowerCase()}: ${text}`)}
       ${run.ID === seen.upgrade?.id && html` · <a href="#/ship">Steps and transcript</a>`}</p>
     ${params && html`<details open=${unfolded}><summary>Time line</summary><${Bars} rows=${params.nodes} /></details>`}
   </section>`;
+}
+
+// Standing says how a run stands, as far as its call does not.
+function Standing({ run, params, call, session }) {
+  const summary = summaryOf(params);
+  if (summary && call) {
+    const evidence = summary.evidence?.filter(({ cause, logs }) => logs || !call.summary?.includes(cause));
+    return html`<${Summary} summary=${{ ...summary, evidence, choices: [], next: hasEnded(params) && summary.next }} session=${session} />`;
+  }
+  if (summary) return html`<p><b>${summary.headline}</b></p><${Summary} summary=${summary} session=${session} />`;
+  const end = params?.["expected-end"] ?? (run.State === "baking" && params?.["waiting-for"]?.until);
+  return !call && html`<p><${Prose} plain text=${run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>`;
 }
 
 const verbs = { pause: ["Pause", "pause"], resume: ["Resume", "resume"], start: ["Repeat", "resume"], unstage: ["Stop", "stop"] };
@@ -84,9 +96,9 @@ function Bars({ rows }) {
   const { placed, length } = withoutGaps(turns.sort((a, b) => a.from - b.from));
   const share = (time) => `${(100 * time) / length}%`;
   const lookOf = (row) => (row.overdue || row.step === "failed" ? "ill" : hasTurn(row) ? "away" : "after");
-  const wordOf = (row) => (row.overdue ? "overdue" : row.waits ? "held up" : (row.host?.stage ?? wordFor(row.step, row.host)));
+  const wordOf = (row) => (row.overdue ? "overdue" : row.waits ? "blocked" : (row.host?.stage ?? wordFor(row.step, row.host)));
   return html`<ol class="bars ${rows.length > 24 ? "many" : ""}">${[...placed, ...rows.filter((row) => !turned(row))].map((row) => html`
-    <li key=${row.id} title=${row.waits ?? row.reason}><b title=${row.name}>${row.name}</b>
+    <li key=${row.id} title=${row.waits}><b title=${row.name}>${row.name}</b>
       <span>${turned(row) && html`<i class=${lookOf(row)} style=${{ left: share(row.left), width: share(row.took) }} />`}</span>
       <small>${wordOf(row)}${turned(row) && ` ${span(row.took)}`}</small>
     </li>`)}</ol>

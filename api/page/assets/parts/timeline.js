@@ -5,7 +5,7 @@ import { Moment, span } from "../moment.js";
 
 // How a step is drawn.
 const kinds = { claimed: "turn", draining: "turn", leaving: "away", probation: "trial", done: "after" };
-const legend = { turn: "turn: claimed, draining", away: "restarting", trial: "probation", after: "runs the new version" };
+const legend = { turn: "preparing, draining", away: "restarting", trial: "probation", after: "runs the new version" };
 const hostLegend = { ...legend, away: "installing, restarting, rebooting", after: "done" };
 
 export function Timeline({ past, lines }) {

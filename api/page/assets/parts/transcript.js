@@ -15,5 +15,8 @@ function iconOf(line) {
   return icons[line.kind]?.[line[line.kind]] ?? "dot";
 }
 
+// forPeople leaves out the internal steps. An earlier release sends only the stored text.
+export const forPeople = (lines) => lines.map((line) => ({ ...line, text: line.shown ?? line.text })).filter(({ text }) => text);
+
 export const Transcript = ({ lines }) => html`<ol class="transcript">${lines.map((line, i) => html`
   <li key=${i} class=${iconOf(line)}><${Moment} at=${line.at} /><${Icon} name=${iconOf(line)} /><span><${Prose} text=${line.text} /></span></li>`)}</ol>`;

@@ -6,18 +6,18 @@ import { few, naturally, shortID } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";
 import { useRead } from "../read.js";
-import { byStage, nameOf, stateOf, versionOf } from "../updates.js";
+import { byStage, nameOf, versionOf } from "../updates.js";
 import { Icon } from "./icon.js";
 import { Prose } from "./prose.js";
 import { Some } from "./some.js";
 import { Unknown } from "./unknown.js";
 
 const stages = {
-  pending: { title: "Pending", icon: "ring" },
+  waiting: { title: "Waiting", icon: "ring" },
   baking: { title: "Baking", icon: "clock" },
   approval: { title: "Awaiting approval", icon: "pause" },
   spreading: { title: "Spreading", icon: "half" },
-  withheld: { title: "Withheld", icon: "final" },
+  "left-out": { title: "Left out", icon: "final" },
 };
 
 const distinct = (all) => [...new Set(all)];
@@ -40,8 +40,8 @@ export function Way({ desk, news }) {
       <${Open} desk=${desk} label="Withhold by name" dialog=${Withhold} />
     </div></header>
     <div class="stages">${Object.keys(stages).map((name) => html`<${Stage} key=${name} name=${name}
-      updates=${updates.get(name)?.filter(shown) ?? []} entries=${name === "withheld" ? entries : []}
-      known=${pending.data && (name !== "withheld" || withheld.data)} desk=${desk} />`)}</div>
+      updates=${updates.get(name)?.filter(shown) ?? []} entries=${name === "left-out" ? entries : []}
+      known=${pending.data && (name !== "left-out" || withheld.data)} desk=${desk} />`)}</div>
     ${pending.data?.unknown && html`<p class="caution">The updates of ${few(pending.data.unknown)} are unknown, or may be out of date.
       ${" "}<a href="#/hosts">See why</a></p>`}
     <${Unknown} what="updates" read=${pending} /><${Unknown} what="withheld versions" read=${withheld} />
@@ -67,15 +67,15 @@ const Names = ({ names }) => html`<span title=${names.join(", ")}>${few(names)}<
 // Batch shows updates that have the same state, run and arrival. A reason that they share is said once.
 function Batch({ updates, desk }) {
   const { state, run } = updates[0];
-  const { title, bad } = stateOf(updates[0]);
+  const bad = ["no-first", "ill", "unavailable"].includes(state);
   const [arrives] = updates.map((update) => update.arrives).sort();
-  const shared = updates.every(({ why }) => why === updates[0].why);
+  const shared = updates.every(({ shown }) => shown === updates[0].shown);
   const installed = namesIn(updates, "installed");
   const versions = Map.groupBy(updates.toSorted((a, b) => !a.security - !b.security), versionOf);
   const rows = [...versions].map(([key, same]) => html`<${Update} key=${key} same=${same} explained=${shared} desk=${desk} />`);
   return html`<li class=${bad ? "bad" : ""}>
-    <p><b>${title}</b>${state === "baking" && run && arrives && html`<${BakeEnd} run=${run} desk=${desk} />`}</p>
-    ${shared && updates[0].why && html`<p class="work"><${Prose} plain text=${updates[0].why} /></p>`}
+    ${state === "baking" && run && arrives && html`<${BakeEnd} run=${run} desk=${desk} />`}
+    ${shared && html`<p><${Prose} plain text=${updates[0].shown ?? updates[0].why ?? ""} /></p>`}
     <dl>
       ${installed.length > 0 && html`<dt>on</dt><dd><${Names} names=${installed} /></dd>`}
       <dt>for</dt><dd><${Names} names=${namesIn(updates, "hosts")} /></dd>
@@ -89,7 +89,7 @@ function Batch({ updates, desk }) {
 function BakeEnd({ run, desk }) {
   const state = useRead(desk.session, `runs/${run}`, 10000, desk.changes).data?.State;
   const until = useRead(desk.session, `runs/${run}/status`, 15000, state).data?.Params["waiting-for"]?.until;
-  return state === "baking" && until && html` until <${Moment} at=${until} />`;
+  return state === "baking" && until && html`<p><b>baking until <${Moment} at=${until} /></b></p>`;
 }
 
 // Update shows one version, which the members list once for each platform and reason.
@@ -100,19 +100,19 @@ function Update({ same, explained, desk }) {
       <b>${source}</b>${security && html` <mark>security</mark>`} <small>${version}</small></p>
     ${state !== "withheld" && html`<${Open} desk=${desk} label="Withhold" of=${source} look="small" dialog=${Withhold}
       name=${source} version=${version} />`}
-    ${!explained && html`<p class="work"><${Prose} plain text=${namesIn(same, "why").join("; ")} /></p>`}
+    ${!explained && html`<p class="work"><${Prose} plain text=${namesIn(same, "shown").join("; ")} /></p>`}
   </li>`;
 }
 
 // Entries shows the versions that are withheld for one reason.
 function Entries({ entries, desk }) {
-  const { reason, by, at, run } = entries[0];
+  const { reason, shown = reason, by, at, run } = entries[0];
   const rows = entries.map((entry) => html`<li key=${nameOf(entry)}>
     <p><b>${entry.package}</b> <small>${entry.version ?? "all versions"}</small></p>
     <${Open} desk=${desk} label="Allow" of=${entry.package} look="small" dialog=${Allow} entry=${entry} />
   </li>`);
   return html`<li>
-    <p>${reason}</p><p class="work">by ${run ? `the run ${shortID(run)}` : by}, <${Moment} at=${at} /></p>
+    <p>${shown}</p><p class="work">withheld by ${run ? `the run ${shortID(run)}` : by}, <${Moment} at=${at} /></p>
     <${Some} items=${rows} most=${3} look="versions" />
   </li>`;
 }

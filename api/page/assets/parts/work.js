@@ -1,21 +1,25 @@
 // The hosts' work in a patch or a reboot: packages, kernels, and what is left.
-import { unsaid } from "../failure.js";
 import { changesOf, counted, few, undoNotes } from "../hosts.js";
 import { html } from "../html.js";
 import { Panel } from "./panel.js";
 import { Prose } from "./prose.js";
 
 // WorkNotes shows a host's change of kernel, what the run leaves out there, its undo, and its warnings.
-export function WorkNotes({ work, run }) {
+// It skips what the summary on the same screen has.
+export function WorkNotes({ work, summary }) {
   const [before, after] = [work.before?.kernel, work.after?.kernel];
-  return html`
-    ${after && after !== before && html`<p class="work">kernel ${before} → ${after}</p>`}
-    ${work["left-out"] && html`<p class="work">left out: ${few(work["left-out"])}</p>`}
-    ${work.stale && html`<p class="work">old code stays in ${few(work.stale)}</p>`}
-    ${undoNotes(work).filter((text) => unsaid(run, text)).map((text) => html`<p class="work" key=${text}><${Prose} plain text=${text} /></p>`)}
-    ${work.warnings?.map((text) => html`<p class="work" key=${text}>warning: ${text}</p>`)}
-    ${work["needs-reboot"] && html`<p class="work">${work["needs-reboot"]}</p>`}`;
+  const isNew = (text) => text && !summary?.notes?.some((note) => text.endsWith(note.text));
+  return [
+    after && after !== before && `kernel ${before} → ${after}`,
+    work["left-out"] && !summary?.["left-out"] && `left out: ${few(work["left-out"])}`,
+    work.stale && !(summary && work.after) && `old code stays in ${few(work.stale)}`,
+    ...undoNotes(work),
+    ...(work.warnings ?? []).map((text) => `warning: ${text}`),
+    work["needs-reboot"],
+  ].filter(isNew).map((text) => html`<p class="work" key=${text}><${Prose} plain text=${text} /></p>`);
 }
+
+const keptBack = (why) => ({ held: "left out: apt-mark holds it", phased: "waiting: it is phased" })[why] ?? `left out: ${why}`;
 
 const securityOf = (change) => (change.security ? "security" : change["security-unknown"] && "security unknown");
 
@@ -35,7 +39,7 @@ function ChangesTable({ changes }) {
     <tbody>${changes.map((change) => html`<tr key=${change.key}>
       <td>${change.source !== change.name && html`<small>${change.source}:</small> `}${change.name}${
         securityOf(change) && html` <small>${securityOf(change)}</small>`}</td>
-      <td>${change.from ?? "new"} → ${change.to}${change["left-out"] && html` <small>left out: ${change["left-out"]}</small>`}</td>
+      <td>${change.from ?? "new"} → ${change.to}${change["left-out"] && html` <small>${keptBack(change["left-out"])}</small>`}</td>
       <td title=${change.hosts.join(", ")}>${few(change.hosts, 6)}</td>
     </tr>`)}</tbody>
   </table></div>`;

@@ -1,6 +1,5 @@
 // Past runs: their outcomes and transcripts.
 import { useDesk } from "../desk.js";
-import { unsaid, withoutCauses } from "../failure.js";
 import { inHostRun, nounOf } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
@@ -9,15 +8,15 @@ import { Impact } from "../parts/impact.js";
 import { Panel } from "../parts/panel.js";
 import { UndoRun } from "../parts/past_runs.js";
 import { Point } from "../parts/point.js";
-import { Prose } from "../parts/prose.js";
 import { Rail } from "../parts/rail.js";
 import { Replay } from "../parts/replay.js";
+import { Summary, summaryOf } from "../parts/summary.js";
 import { Timeline } from "../parts/timeline.js";
-import { Transcript } from "../parts/transcript.js";
+import { forPeople, Transcript } from "../parts/transcript.js";
 import { RunPackages, WorkNotes } from "../parts/work.js";
 import { useRead } from "../read.js";
 import { save } from "../save.js";
-import { titleOf } from "../services.js";
+import { stateWord, titleOf } from "../services.js";
 
 const signs = { completed: "check", soaking: "clock", held: "pause", "rolled-back": "undo", stopped: "final", failed: "cross" };
 
@@ -32,7 +31,7 @@ export function History({ seen, session }) {
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>
         <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${titleOf(past)}</button></td>
         <td><${Moment} at=${past.ended} /></td><td class="wide">${past.by}</td><td class="wide">${span(millis(past.took))}</td>
-        <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${past.outcome}</td></tr>`)}</tbody>
+        <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${stateWord(past.outcome)}</td></tr>`)}</tbody>
     </table></section>`}
     ${id && html`<${Past} key=${id} id=${id} session=${session} news=${seen.news.transcript} />`}`;
 }
@@ -42,33 +41,36 @@ function Past({ id, session, news }) {
   const [only, setOnly] = useState("");
   const { data: past } = useRead(session, `system/upgrade/history/${id}`, 30000, news);
   const { data: lines } = useRead(session, `system/upgrade/history/${id}/transcript`, 30000, news);
-  if (!past || !lines) return null;
+  const status = useRead(session, `runs/${id}/status`, 30000, news);
+  if (!past || !lines || !(status.data || status.problem)) return null;
+  const params = status.data?.Params;
+  const summary = (params?.started === past.started && summaryOf(params)) || summaryOf(past); // the ID may name a later start
   const impacted = past.members.some((member) => member.impact);
   return html`
-    <${Panel} title=${titleOf(past)} aside=${html`<${Prose} text=${past["final-state"]} />`}>
-      <${Replay} past=${past} lines=${withoutCauses(past, lines)} /><${Timeline} past=${past} lines=${lines} />
+    <${Panel} title=${titleOf(past)}>
+      <p><b>${summary.headline}</b></p><${Summary} summary=${summary} session=${session} />
+      <${Replay} past=${past} lines=${forPeople(lines)} /><${Timeline} past=${past} lines=${lines} />
       ${past.hosts?.patch && !past.hosts.undo && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>
     ${desk.dialog}
     ${past["point-of-no-return"]?.passed && html`<${Point} upgrade=${past} />`}
     <div class="panels">
       <div>
         ${impacted && html`<${Panel} title="Impact on clients" aside="by requests that members sent through each other"><${Impact} members=${past.members} /><//>`}
-        <${Panel} title=${past.service || past.hosts ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} run=${past} members=${past.hosts ? past.members.map(inHostRun) : past.members} /><//>
+        <${Panel} title=${past.service || past.hosts ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} summary=${summary} members=${past.hosts ? past.members.map(inHostRun) : past.members} /><//>
         <${RunPackages} members=${past.members} />
       </div>
       <${Panel} title="Transcript" aside=${html`<${Export} past=${past} session=${session} />`}>
         <input type="search" placeholder="Filter, such as n2" aria-label="Filter the transcript" onInput=${(event) => setOnly(event.target.value)} />
-        <${Transcript} lines=${withoutCauses(past, lines).filter((line) => `${line.at} ${line.text}`.includes(only))} />
+        <${Transcript} lines=${forPeople(lines).filter((line) => `${line.at} ${line.text}`.includes(only))} />
       <//>
     </div>`;
 }
 
 // Outcomes shows each member's steps, their durations, and the member's outcome.
-const Outcomes = ({ run, members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
+const Outcomes = ({ summary, members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
   <h3>${member.name} <small>${changeOf(member)}</small></h3>
   <${Rail} member=${member} />
-  ${member.host && html`<${WorkNotes} work=${member.host} run=${run} />`}
-  ${unsaid(run, member.reason) && html`<p><small><${Prose} text=${member.reason} /></small></p>`}
+  ${member.host && html`<${WorkNotes} work=${member.host} summary=${summary} />`}
 </li>`)}</ul>`;
 
 function changeOf({ ofHosts, host, version, service, from, runs, step }) {

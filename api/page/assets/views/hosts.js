@@ -74,11 +74,12 @@ function describeLeads({ Leads, FloatingAddresses, SharedAddresses }) {
 
 function describeUpdates({ Unknown, Updates, SecurityUpdates, HeldSecurityUpdates, SecurityUnknown, SecuritySince, Packages, Refreshed }) {
   if (Unknown) return "unknown";
-  const held = (Packages?.length ?? 0) - Updates;
+  const phased = Packages?.filter((one) => one["left-out"] === "phased").length ?? 0;
+  const leftOut = (Packages?.length ?? 0) - Updates - phased;
   const security = SecurityUpdates > 0
     ? ` (${SecurityUnknown ? "at least " : ""}${SecurityUpdates} security)`
     : SecurityUnknown && " (security unknown)";
-  return html`${Updates}${security}${held > 0 && `, ${held} held`}${HeldSecurityUpdates > 0 && ` (${HeldSecurityUpdates} security)`}
+  return html`${Updates}${security}${phased > 0 && `, ${phased} phased`}${leftOut > 0 && `, ${leftOut} left out`}${HeldSecurityUpdates > 0 && ` (${HeldSecurityUpdates} security)`}
     ${SecuritySince && html`<p class="work">security since <${Moment} at=${SecuritySince} /></p>`}
     ${Refreshed && html`<p class="work">lists of <${Moment} at=${Refreshed} /></p>`}`;
 }

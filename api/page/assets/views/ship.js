@@ -1,6 +1,6 @@
 // The cluster as a ship, with its members and the current run.
+import { callOf, isInHeadline } from "../calls.js";
 import { columns, hasTurn } from "../cluster.js";
-import { isNews, withoutCauses } from "../failure.js";
 import { counted } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
@@ -18,11 +18,12 @@ import { Patching } from "../parts/patching.js";
 import { Passes, Point } from "../parts/point.js";
 import { Remedy } from "../parts/remedy.js";
 import { useOpenRuns } from "../parts/run.js";
-import { Transcript } from "../parts/transcript.js";
+import { summaryOf } from "../parts/summary.js";
+import { forPeople, Transcript } from "../parts/transcript.js";
 import { Waiting } from "../parts/waiting.js";
 import { RunPackages } from "../parts/work.js";
 import { useRead } from "../read.js";
-import { titleOf, useSubject } from "../services.js";
+import { stateWord, titleOf, useSubject } from "../services.js";
 import { inUse } from "../updates.js";
 import { ServiceSummary } from "./services.js";
 
@@ -33,13 +34,16 @@ const notable = (member) => hasTurn(member) || member.offline || member.trouble 
 
 export function Ship({ seen, session, uploads, status, desk }) {
   const { upgrade, members, services } = useSubject(seen, session); // completed upgrades are shown in the history
-  const wait = upgrade?.["waiting-for"];
-  const issues = (seen.upgrade?.issues ?? seen.info.errors).filter((issue) => isNews(upgrade, issue));
+  const issues = seen.upgrade ? ((seen.upgrade.summary ?? seen.upgrade).issues ?? []) : seen.info.errors;
+  const next = summaryOf(upgrade)?.next;
+  const repeating = next && callOf(status.data?.calls.filter(isInHeadline), upgrade.id);
+  const calls = status.data?.calls.map((call) => (call === repeating ? { ...call, summary: next, wait: { ...call.wait, since: "" } } : call));
   const others = useOpenRuns(session).data?.filter((run) => run.ID !== seen.upgrade?.id) ?? [];
   const cards = members.length > cardLimit ? members.filter(notable) : members;
   return html`
-    <${Headline} seen=${seen} members=${members} calls=${status.data?.calls.length} />
-    ${inUse(status.data) && html`<${Patching} read=${status} /><${Calls} calls=${status.data.calls} peers=${seen.peers} desk=${desk} />`}
+    <${Headline} seen=${seen} members=${members} session=${session} calls=${calls?.length} called=${repeating} />
+    ${inUse(status.data) && html`${!upgrade?.hosts && html`<${Patching} read=${status} />`}
+      <${Calls} calls=${calls} peers=${seen.peers} desk=${desk} />`}
     <${Hull} seen=${seen} members=${members} />
     ${others.length > 0 && html`<p class="note"><a href="#/estate">${counted(others.length, "other open run")}</a>: ${
       others.map((run) => `${run.Title} (${run.State})`).join(", ")}</p>`}
@@ -48,7 +52,7 @@ export function Ship({ seen, session, uploads, status, desk }) {
       ${cards.map((member) => html`<${Member} key=${member.id} member=${member} services=${services} seen=${seen} session=${session} />`)}
     </div>
     ${upgrade && html`<${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />`}
-    ${wait && html`<${Waiting} wait=${wait} failed=${upgrade.outcome === "failed"} />`}
+    <${Waiting} run=${upgrade} />
     <${Migrations} seen=${seen} session=${session} />
     ${upgrade && html`<${Actions} upgrade=${upgrade} session=${session} start="elsewhere" />`}
     ${!upgrade && html`<${Rest} session=${session} uploads=${uploads} />`}
@@ -65,7 +69,7 @@ export function Ship({ seen, session, uploads, status, desk }) {
 
 function LastLines({ session, run }) {
   const { data: lines } = useRead(session, "system/upgrade/transcript", 30000, run.transcript.at(-1));
-  return html`<${Transcript} lines=${withoutCauses(run, lines?.slice(-shown) ?? [])} />`;
+  return html`<${Transcript} lines=${forPeople(lines ?? []).slice(-shown)} />`;
 }
 
 const Issues = ({ issues, session }) => html`<ul class="issues">
@@ -84,5 +88,5 @@ function Rest({ session, uploads }) {
   };
   return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
     ${last && html`<p class="note">The last ${last.hosts ? "run" : "upgrade"} was ${articleOf(last)}${titleOf(last)},
-      ${" "}<${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/history">What happened</a></p>`}`;
+      ${" "}<${Moment} at=${last.ended} />: ${stateWord(last.outcome)}. <a href="#/history">What happened</a></p>`}`;
 }

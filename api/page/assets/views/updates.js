@@ -1,4 +1,5 @@
 // The day's work on an estate: the calls, the way of the updates, the open runs, and the next weeks.
+import { callOf } from "../calls.js";
 import { Open } from "../desk.js";
 import { SetBlackout } from "../dialogs/blackout.js";
 import { HostRun } from "../dialogs/host_run.js";
@@ -27,7 +28,7 @@ export function Updates({ seen, session, status, desk }) {
   return html`<div class="estate">
     <header class="headline">
       <div><h1 aria-live="polite">${titleOf(status)}</h1><p><${Prose} text=${summary} /></p>
-        <p><b>Next:</b> <${Prose} plain=${runs.data?.length !== 0} text=${next} /></p></div>
+        ${runs.data?.length === 0 && html`<p><b>Next:</b> <${Prose} text=${next} /></p>`}</div>
       <div class="buttons">
         <${Open} desk=${desk} label="Set a blackout" dialog=${SetBlackout} />
         <${Open} desk=${desk} label="Patch the hosts" dialog=${HostRun} noun="patch" />
@@ -38,7 +39,7 @@ export function Updates({ seen, session, status, desk }) {
     <${Notices} seen=${seen} session=${session} blackouts=${blackouts.data ?? []} alerts=${alerts.data ?? []} />
     <${Way} desk=${desk} news=${news} />
     <${Unknown} what="open runs" read=${runs} />
-    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} brief />`)}
+    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} call=${callOf(calls, run.ID)} brief />`)}
     <div class="panels">
       <div><${Weeks} windows=${windows} blackouts=${blackouts} desk=${desk} /><${PastRuns} desk=${desk} news=${news} /></div>
       <div><${Alerts} read=${alerts} desk=${desk} /><${PatchSchedules} desk=${desk} /></div>

@@ -20,13 +20,13 @@ export function Upgrade({ seen, session, uploads }) {
   const free = !upgrade || upgrade.completed;
   const { members } = useSubject(seen, session);
   return html`
-    <${Headline} seen=${seen} members=${members} />
+    <${Headline} seen=${seen} members=${members} session=${session} />
     <${Hull} seen=${seen} members=${members} />
     <${Migrations} seen=${seen} session=${session} />
     ${upgrade?.staging && html`<p class="note" role="status">${upgrade.staging}</p>`}
     ${(free || (packagelessName(upgrade) && upgrade.status !== "staged")) && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
-    ${!free && packagelessName(upgrade) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
+    ${!free && packagelessName(upgrade) && html`<${Waiting} run=${upgrade} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
     ${!free && !packagelessName(upgrade) && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
 }
 
@@ -41,7 +41,7 @@ function Staged({ upgrade, session }) {
     <${Package} upgrade=${upgrade} made=${made} problem=${read.problem} />
     <${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />
     ${staged && session.may("operator") && html`<${Check} ...${prepared} ofService=${ofService(upgrade)} session=${session} />`}
-    ${(!staged || upgrade.scheduled) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} />`}
+    ${(!staged || upgrade.scheduled) && html`<${Waiting} run=${upgrade} />`}
     <${Actions} upgrade=${upgrade} session=${session} report=${prepared.report} start=${shown ? "here" : "pending"} />
     ${prepared.plan?.steps && html`<${Panel} title="Plan"><${Plan} plan=${prepared.plan} upgrade=${upgrade} /><//>`}`;
 }

@@ -1,0 +1,37 @@
+// The members' summary of a run that has ended, or waits for a known cause.
+import { few } from "../hosts.js";
+import { html } from "../html.js";
+import { Prose } from "./prose.js";
+import { RemedyButtons } from "./remedy.js";
+
+export const hasEnded = (run) => ["finished", "failed"].includes(run?.status);
+
+// summaryOf returns undefined for a run that is at work, or missing. An earlier release sends no summary.
+export function summaryOf(run) {
+  if (!run) return undefined;
+  if (hasEnded(run)) return run.summary ?? { headline: `The run has ${run.status}.`, notes: [{ text: run["final-state"] ?? "" }] };
+  const paused = run.paused && !run["working-node"];
+  return run.causes || paused || run.nodes.some((row) => row.overdue) ? run.summary : undefined;
+}
+
+const onHosts = (hosts, text) => (hosts ? `${few(hosts, 6)}: ${text}` : text);
+
+// Summary shows all but the headline.
+export function Summary({ summary, session }) {
+  const { services, next, choices = [], notes = [], evidence = [], "left-out": leftOut = [] } = summary;
+  const commands = choices.filter(({ command }) => command);
+  const rows = [
+    ["Services", services && [services]],
+    ["Next", next && [html`<${Prose} plain text=${next} />
+      <${RemedyButtons} text=${commands.map(({ command }) => `\`${command}\``).join()} session=${session} />
+      ${choices.length > 0 && html`<details><summary>In a shell</summary>${choices.map(({ command, effect }) => html`
+        <p>${command && html`<code>${command}</code> `}<small>${effect}</small></p>`)}</details>`}`]],
+    ["Left out", leftOut.map(({ packages, hosts, reason }) => html`
+      <b title=${packages.join(", ")}>${few(packages, 6)}</b> on <${Prose} plain text=${onHosts(hosts, reason)} />`)],
+    ["Note", notes.map(({ hosts, text }) => html`<${Prose} text=${onHosts(hosts, text)} />`)],
+    ["Cause", evidence.map(({ host, cause, logs }) => html`<${Prose} plain text=${onHosts(host && [host], cause)} />
+      ${logs && html`<details><summary>Log</summary><pre tabindex="0">${logs.join("\n")}</pre></details>`}`)],
+  ].filter(([, items]) => items?.length > 0);
+  return rows.length > 0 && html`<dl class="summary">${rows.map(([term, items]) => html`
+    <dt key=${term}>${term}</dt>${items.map((item, i) => html`<dd key=${term + i}>${item}</dd>`)}`)}</dl>`;
+}
