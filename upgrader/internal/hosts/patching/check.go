@@ -128,9 +128,24 @@ func (a *Agent) verifyHost(ctx context.Context, t *executor.Task) error {
 		if err := a.proofs.Look(ctx); err != nil {
 			return a.noteOnce(ctx, t.Upgrade, err)
 		}
+	} else {
+		a.recordLeftOut(ctx, t.Upgrade)
 	}
 	t.SetVerified()
 	return nil
+}
+
+// recordLeftOut renews this host's record, from which the result of a run takes the reasons for the updates that were left out.
+// The result can do without them, so a failure is only logged.
+func (a *Agent) recordLeftOut(ctx context.Context, up *model.Upgrade) {
+	if w := up.Member(a.Self.ID).Host; w == nil || len(w.LeftOut) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, proving.LookLimit/4) // the verification has a limit too
+	defer cancel()
+	if err := a.proofs.Look(ctx); err != nil {
+		a.Log.Warn("could not record why this host leaves updates out", "error", err)
+	}
 }
 
 // pathRanks asks a member for the ranks of its instances, for the dry run of a patch or a reboot.
