@@ -71,7 +71,7 @@ func checkAptSecurity(t *testing.T, l hostLab) {
 		{ dpkg-deb --field $deb; echo "Filename: ./$deb"; echo "Size: $(stat -c %s $deb)"; echo "SHA256: $(sha256sum < $deb | cut -c -64)"; } > Packages
 		printf 'Label: Debian-Security\nSuite: stable-security\nDate: %s\nSHA256:\n %s %s Packages\n' "$(date -Ru)" $(sha256sum < Packages | cut -c -64) $(stat -c %s Packages) > Release`)
 	l.onEach("echo 'deb [trusted=yes] http://n1:8000/security ./' >> /etc/apt/sources.list")
-	wantWords(t, l.theseus(0, patchNow+" --security"), "n1, n2, n3: security updates installed")
+	wantWords(t, l.theseus(0, patchNow+" --security"), "Patched 3 hosts: 1 security update installed")
 	wantWords(t, l.theseus(0, "host patch --security --dry-run"), "nothing to do")
 	l.wantVersions("library", everywhere("2"))
 	l.wantVersions("notes", everywhere("1.1.0"))
@@ -108,7 +108,7 @@ func checkDnf(t *testing.T, l hostLab) {
 			}
 		}
 	}
-	wantWords(t, l.theseus(0, patchNow+" --security"), "n1, n2, n3: security updates installed")
+	wantWords(t, l.theseus(0, patchNow+" --security"), "Patched 3 hosts: 2 security updates installed")
 	wantRPMs("kv-1 library-1 notes-2 pinned-1")
 	l.wantOut(0)
 	wantWords(t, l.theseus(0, "host patch --security --dry-run"), "nothing to do")
