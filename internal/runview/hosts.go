@@ -55,7 +55,7 @@ func hostResult(r Run, n Node) string {
 		return "not changed"
 	case n.Overdue:
 		return "silent since it was " + StepWord(n)
-	case n.At(model.StepSkipped) && r.Hosts.Patch && !r.Hosts.Undo:
+	case n.At(model.StepSkipped) && r.installs():
 		return "had no update left to install"
 	case n.At(model.StepSkipped):
 		return "had nothing to do"

@@ -1,6 +1,8 @@
 package runview
 
 import (
+	"strings"
+
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
@@ -64,7 +66,12 @@ func failedUpgradeText(r Run) string {
 	if len(r.At(model.StepReverted)) == len(failed) {
 		text += ", and was reverted there"
 	}
-	return headline(sentences(text, othersText(r, failed)), sentence(text), r.subject()+" has failed.")
+	short := "The upgrade" + strings.TrimPrefix(text, r.subject())
+	if !r.installs() {
+		short = text
+	}
+	others := othersText(r, failed)
+	return headline(sentences(text, others), sentences(short, others), sentence(text), r.subject()+" has failed.")
 }
 
 // offers reports whether a subcommand of `theseus system upgrade` is among the choices.
@@ -111,6 +118,8 @@ func othersText(r Run, failed []Node) string {
 	done := r.At(model.StepDone)
 	untouched := r.At(model.StepWaiting, model.StepSkipped, model.StepExcluded)
 	switch {
+	case len(done) > 0 && r.installs():
+		return agree(names(done), "keeps", "keep") + " the new version"
 	case len(done) > 0:
 		return agree(names(done), "was", "were") + " done before"
 	case len(untouched) > 0 && len(untouched)+len(failed) == len(r.Nodes) && len(r.Passes) <= 1:

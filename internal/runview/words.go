@@ -131,3 +131,11 @@ func (r Run) purpose() model.PatchPurpose {
 	}
 	return r.Hosts.Scheduled.Purpose
 }
+
+// installs reports whether a run brings newer versions, unlike a restart, a reboot and an undo.
+func (r Run) installs() bool {
+	if r.Hosts != nil {
+		return r.Hosts.Patch && !r.Hosts.Undo
+	}
+	return !r.Restart
+}
