@@ -56,7 +56,7 @@ func hostResult(r Run, n Node) string {
 	case n.Overdue:
 		return "silent since it was " + StepWord(n)
 	case n.At(model.StepSkipped) && r.installs():
-		return "had no update left to install"
+		return "already had every update that it may install"
 	case n.At(model.StepSkipped):
 		return "had nothing to do"
 	case n.Host == nil:

@@ -37,7 +37,7 @@ func endedHostRun(r Run) Summary {
 	if !slices.ContainsFunc(failed, needsRepair) {
 		s.Choices = toFront(s.Choices, kind.CommandFor(r.ID, "start"))
 		if i := indexOf(s.Choices, kind.CommandFor(r.ID, "undo")); i >= 0 && len(failed) > 0 {
-			s.Choices[i].Effect = "for the rest, " + s.Choices[i].Effect
+			s.Choices[i].Effect += ", for all updates"
 		}
 	}
 	s.Next = sentences(s.Next, waitText(r.wait()))

@@ -70,7 +70,7 @@ func TestSummarize_EachUpdateHasItsReason(t *testing.T) {
 Needs you: no
 n1: done: 1 update installed
 n2: left out of this run
-Left out: libssl3, openssl on n1 (withheld after an earlier run failed on n1: nginx has failed)
+Left out: libssl3, openssl on n1 (withheld after an earlier run failed on n1; the cause then: nginx has failed)
 Left out: jq on n1 (withheld by eve: it is slow)
 Left out: zstd on n1 (the host holds it with apt-mark)
 Left out: vim on n1 (the host kept it back; ` + "`theseus host updates`" + ` says why)`

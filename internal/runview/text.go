@@ -40,6 +40,7 @@ func (s Summary) Text() string {
 	add("", hosts...)
 	add("Left out: ", leftOut...)
 	add("Note: ", notes...)
+	add("Other issue: ", s.Issues...)
 	add("Cause: ", causes...)
 	add("Log of ", logs...)
 	return strings.Join(lines, "\n")

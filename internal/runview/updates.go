@@ -156,7 +156,7 @@ func WithheldReason(entry model.Withheld) string {
 		return "withheld by " + entry.By + ": " + entry.Reason
 	}
 	if strings.HasPrefix(entry.Reason, "failed on ") {
-		return "withheld after an earlier run " + CauseOf(entry.Reason)
+		return "withheld after an earlier run " + strings.Replace(CauseOf(entry.Reason), ": ", "; the cause then: ", 1)
 	}
 	return "withheld: " + CauseOf(entry.Reason)
 }

@@ -25,7 +25,7 @@ func endedUpgrade(r Run) Summary {
 			s.Choices = toFront(s.Choices, kind.CommandFor("", "unstage"))
 		}
 		if r.RollBack == model.BackDone && r.DataAfterRollback != "" {
-			s.Notes = []Note{{Text: "its migrations have ended: " + r.DataAfterRollback}}
+			s.Notes = []Note{{Text: "migrations had begun: " + r.DataAfterRollback}}
 		}
 	case len(r.Causes) > 0 && r.Causes[0].Kind == CauseMigration:
 		s.failMigration(r, r.Causes[0])
@@ -66,7 +66,7 @@ func failedUpgradeText(r Run) string {
 	if len(r.At(model.StepReverted)) == len(failed) {
 		text += ", and was reverted there"
 	}
-	short := "The upgrade" + strings.TrimPrefix(text, r.subject())
+	short := "The upgrade of " + r.product() + strings.TrimPrefix(text, r.subject())
 	if !r.installs() {
 		short = text
 	}

@@ -104,5 +104,5 @@ func refuseAtStart(m model.Migration) error {
 func refuseMixed(name string) error {
 	return model.Problemf(model.Conflict, "%s cannot run now, because a host of its cluster has another version, or "+
 		"an earlier migration is unfinished: see `theseus status`, "+
-		"and upgrade every host with a package that declares it", name)
+		"and upgrade every host with a package that has this migration", name)
 }

@@ -20,7 +20,7 @@ func migrationFindings(p ledger.Picture, up *model.Upgrade) (found []model.Findi
 	for _, o := range dataplan.Dropped(up, p.Members, p.ServiceData.Owed) {
 		found = append(found, model.Finding{Name: preflight.Migrations, Severity: model.Soft,
 			What:   report.OwedText(o) + ", and this package does not declare it",
-			Remedy: "finish it first with `theseus jobs run " + o.Name + "`, or stage a package that declares it"})
+			Remedy: "finish it first with `theseus jobs run " + o.Name + "`, or stage a package that has this migration"})
 	}
 	for _, m := range up.Archive.Migrations {
 		found = append(found, placementFindings(p, up, m)...)

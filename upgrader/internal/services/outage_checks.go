@@ -211,7 +211,7 @@ func continuationFindings(up *model.Upgrade) (found []model.Finding) {
 		if up.Archive.Migration(c.Name) == nil {
 			found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
 				What:   "the migration " + c.Name + " may have changed the data, and this package does not declare it",
-				Remedy: "stage a package that declares it, or make sure that this version fits the data"})
+				Remedy: "stage a package that has this migration, or make sure that this version fits the data"})
 		}
 	}
 	return found
