@@ -35,7 +35,7 @@ func (l *scheduledLab) approval() {
 	l.options = steered + "--require-approval --bake 2s"
 	l.openWindow()
 	id := l.awaitPatch("waiting")
-	wantWords(l.t, l.on(l.Hosts[0], l.awaitCalls("approval/" + id)[0].Command), "notes", "to approve")
+	wantWords(l.t, l.on(l.Hosts[0], l.awaitCalls("approval/" + id)[0].Command), "notes", "unapproved")
 	wantWords(l.t, l.theseus(0, "run why"), "run approve", "--require-approval")
 	wantWords(l.t, l.theseus(0, "host updates"), "nobody has approved it")
 	wantWords(l.t, l.on(l.Hosts[0], "theseus host list -o json"), "waits for an approval") // the table folds its cells
