@@ -118,7 +118,7 @@ func (l weekLab) approve() {
 }
 
 func (l weekLab) waitOutBlackout() {
-	l.sees("blackout", "Patching needs nobody", "The blackout sale holds env=production", "<b>big</b> sale", "Spreading\n2",
+	l.sees("blackout", "Patching needs nobody", "waits for the end of the blackout sale", "<b>big</b> sale", "Spreading\n2",
 		"approved by admin")
 	l.wantVersions("notes", onlyOn(l.Hosts[0], "1.1.0", "1.0.0"))
 	l.opens("Edit the blackout sale", "reason", "over soon")

@@ -5,7 +5,6 @@ import { SetBlackout } from "../dialogs/blackout.js";
 import { HostRun } from "../dialogs/host_run.js";
 import { counted, few } from "../hosts.js";
 import { html } from "../html.js";
-import { Period } from "../moment.js";
 import { Alerts } from "../parts/alerts.js";
 import { Calls } from "../parts/calls.js";
 import { Icon } from "../parts/icon.js";
@@ -24,6 +23,7 @@ export function Updates({ seen, session, status, desk }) {
   const runs = useOpenRuns(session, desk.changes);
   const blackouts = useRead(session, "blackouts", 10000, desk.changes);
   const alerts = useRead(session, "alerts", 10000, `${desk.changes} ${calls.length}`);
+  const alerted = calls.some((call) => call.wait?.cause.startsWith("alert"));
   const news = [desk.changes, summary, calls.length, runs.data?.map((run) => [run.ID, run.State, run.Done])].join();
   return html`<div class="estate">
     <header class="headline">
@@ -36,7 +36,7 @@ export function Updates({ seen, session, status, desk }) {
     </header>
     <${Unknown} what="calls" read=${status} />
     <${Calls} calls=${calls} peers=${seen.peers} desk=${desk} />
-    <${Notices} seen=${seen} session=${session} blackouts=${blackouts.data ?? []} alerts=${alerts.data ?? []} />
+    <${Notices} seen=${seen} session=${session} alerts=${alerted ? [] : (alerts.data ?? [])} />
     <${Way} desk=${desk} news=${news} />
     <${Unknown} what="open runs" read=${runs} />
     ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} call=${callOf(calls, run.ID)} brief />`)}
@@ -53,7 +53,7 @@ function titleOf({ data: { calls }, problem }) {
 }
 
 // Notices has the facts that call nobody, or not yet, and that must not lie below the fold.
-function Notices({ seen, session, blackouts, alerts }) {
+function Notices({ seen, session, alerts }) {
   const silent = seen.peers.filter((peer) => peer.Offline).map((peer) => peer.Name);
   const services = useRead(session, "services", 30000, seen.news.members).data ?? [];
   const illHosts = (service) => service.Members.filter((host) => !host.Healthy && !host.Offline).map((host) => host.Name);
@@ -62,9 +62,6 @@ function Notices({ seen, session, blackouts, alerts }) {
     ...services.filter((service) => illHosts(service).length > 0).map((service) =>
       html`<a href="#/services">${service.Name}</a> is not healthy on ${few(illHosts(service))}.`),
     ...(seen.info.errors ?? []).map((text) => html`<${Remedy} text=${text} session=${session} />`),
-    ...blackouts.filter(({ state }) => state === "active").map(({ name, on, from, until, reason }) =>
-      html`The blackout <b>${name}</b> holds ${on ?? "all hosts"}${reason ? `: ${reason}` : "."}
-        ${" "}<small><${Period} from=${from} until=${until} /></small>`),
     ...alerts.filter(({ error, firing }) => error || firing?.length > 0).map(({ name, on, error, firing }) =>
       html`Prometheus gives ${error ? "no answer" : counted(firing.length, "alert")} for <b>${name}</b>, on ${on ?? "all hosts"}.`),
   ].filter(Boolean);
