@@ -21,7 +21,7 @@ func TestDashboard_FailedBuild(t *testing.T) {
 	check(t, p.Await("Nothing blocks the start."))
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 	check(t, p.Click("Start the upgrade to 1.1.0"))
-	check(t, p.Await("The upgrade of Theseus to 1.1.0 failed on"))
+	check(t, p.Await("and was reverted there"))
 	check(t, p.Click("Now"))
 	check(t, p.Await("theseusd died 3 times in this attempt"))
 	check(t, p.Await("reverted"))

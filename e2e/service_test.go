@@ -260,7 +260,7 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	if got := kv.Versions(ctx); s.RollbackPossible || slices.Contains(got, "1.0.0") {
 		t.Errorf("after the point the instances run %q, and the status is %+v", got, s)
 	}
-	shows(t, p, "The upgrade of kv to 1.1.0 failed on", "The point of no return was passed", "The backup of kv is "+s.ServiceBackups[0].Path)
+	shows(t, p, "failed on "+last.Name, "The point of no return was passed", "The backup of kv is "+s.ServiceBackups[0].Path)
 	hides(t, p, "Roll back to")
 	check(t, p.Visit("Services"))
 	shows(t, p, "drift: it reports version <b>0.0.1</b>")
