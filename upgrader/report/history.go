@@ -29,7 +29,7 @@ type PastUpgrade struct {
 	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
 
 	// Set only for an upgrade of services.
-	Passes         []runview.Pass        `json:"passes,omitempty"`
+	Passes         []servicePass         `json:"passes,omitempty"`
 	Point          *PointOfNoReturn      `json:"point-of-no-return,omitempty"`
 	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
 }
@@ -204,7 +204,7 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	now, impacts := ledger.ByID(members), impactsOf(&u)
 	name := func(id string) string { return cmp.Or(now[id].Name, id) }
 	p := PastUpgrade{Past: Summary(u, now), Runs: u.Runs, Transcript: append([]string{}, u.Transcript...), Members: []PastMember{},
-		Options: optionsOf(u.Options, now), HandOvers: releasedHandOvers(handOversOf(&u)), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
+		Options: optionsOf(u.Options, now), HandOvers: releasedHandOvers(handOversOf(&u)), Passes: releasedPasses(passesOf(&u, "")), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
 	steps := map[string]map[string][]runview.StepTime{"": stepsOf(&u)} // by service
 	for _, b := range u.Archive.Services {
 		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))

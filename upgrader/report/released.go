@@ -23,6 +23,8 @@ type (
 	Moment runview.Moment
 	// PointOfNoReturn describes each service's point of no return in an upgrade.
 	PointOfNoReturn runview.PointOfNoReturn
+	// servicePass is the type of a field of PastUpgrade.
+	servicePass runview.Pass
 )
 
 // ForOperator reports whether the wait can end only through an operator's action.
@@ -50,6 +52,13 @@ func ProfileOf(r runview.Run, actions []Action) model.Profile {
 func releasedHandOvers(all []runview.HandOver) (released []HandOver) {
 	for _, one := range all {
 		released = append(released, HandOver(one))
+	}
+	return released
+}
+
+func releasedPasses(all []runview.Pass) (released []servicePass) {
+	for _, one := range all {
+		released = append(released, servicePass(one))
 	}
 	return released
 }
