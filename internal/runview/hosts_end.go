@@ -180,6 +180,8 @@ func nextAfterFailure(r Run, failed []Node) string {
 		return "The schedule goes on by itself, without the updates that are left out."
 	case r.Hosts.Scheduled != nil:
 		return "The schedule tries again by itself."
+	case len(failed) == 1 && givenUp(failed[0]) && len(ill) == 0:
+		return failed[0].Name + " is back now, and healthy. The run stays halted until you resume or stop it."
 	case len(failed) > 0 && len(ill) == 0:
 		return "Nothing is urgent: " + agree(names(failed), "needs", "need") + " no repair. The run stays halted until you resume or stop it."
 	}

@@ -46,6 +46,8 @@ func TestSummarize_FailedPatch(t *testing.T) {
 		{"in the bake", "during the bake: " + ill, func(*model.HostWork) {}, []string{"The patch failed in its bake on n2, and was not undone."}},
 		{"given up", "given up by eve", func(w *model.HostWork) { w.Stage = model.HostRebooting },
 			[]string{"n2 did not return from a reboot", "the console of n2", "theseus system ha remove n2"}},
+		{"given up, and back", "given up by eve", func(w *model.HostWork) { w.Stage = model.HostRebooting; w.Repaired = true },
+			[]string{"n2 did not return from a reboot", "n2 is back now, and healthy"}},
 		{"unchanged", "apt is locked", func(w *model.HostWork) { w.Packages = nil }, []string{"failed on n2 without changing a package"}},
 	} {
 		text := Summarize(failedPatch(c.reason, c.change)).Text()

@@ -24,7 +24,7 @@ var Kind = spec.Kind{
 		AfterCompletion: "stage a newer release, or restore a backup into a new cluster",
 		Choices: spec.Choices{
 			Rollback: ChooseRollback,
-			Complete: "theseus system upgrade complete: make it permanent now, and give up the rollback",
+			Complete: "theseus system upgrade complete: make it permanent now; that cannot be undone",
 			Stop:     "theseus system upgrade unstage: stop after the current step; every member stays on the version that it runs",
 			Discard:  "theseus system upgrade unstage: delete this package, so that another can be staged",
 		},
