@@ -55,7 +55,7 @@ func TestHops_CLIKilledThenHopFails(t *testing.T) {
 		cmd.Stderr = cmd.Stdout
 		check(t, cmd.Start())
 		second := false
-		for lines := bufio.NewScanner(out); lines.Scan() && !(second && strings.HasSuffix(lines.Text(), "claimed")); {
+		for lines := bufio.NewScanner(out); lines.Scan() && !(second && strings.HasSuffix(lines.Text(), ": draining")); {
 			t.Log(lines.Text())
 			second = second || strings.HasPrefix(lines.Text(), "hop 2 of 4")
 		}
