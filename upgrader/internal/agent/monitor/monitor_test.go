@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	. "github.com/theseusd/theseus/upgrader/internal/agent/rig"
 )
 
@@ -140,4 +141,20 @@ func TestInspect_RunsSafeToStop(t *testing.T) {
 		"unhealthy":        {All(Probed, Sick("db")), "[]refused; its log"},
 		"already upgraded": {OnNewTree, "[]"},
 	})
+}
+
+// frozenCluster has only members that never answer.
+type frozenCluster struct{ local.Cluster }
+
+func (frozenCluster) Call(ctx context.Context, _, _ string, _, _ any) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestCallHost_MemberFreezes(t *testing.T) {
+	checkCases(t, AsIs, func(r *Rig) string {
+		mon := monitorOf(r)
+		mon.Cluster = frozenCluster{mon.Cluster}
+		return fmt.Sprint(mon.CallHost(r.Ctx, "n2", time.Hour, pathProbe, nil, nil))
+	}, Cases{"during the call": {AsIs, "it has stopped answering"}})
 }

@@ -3,6 +3,7 @@ package monitor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -230,15 +231,23 @@ func (mon *Monitor) AskHost(ctx context.Context, id string, timeout time.Duratio
 func (mon *Monitor) CallHost(ctx context.Context, id string, timeout time.Duration, path string, in, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout+askLimit)
 	defer cancel()
+	ctx, abandon := context.WithCancelCause(ctx)
+	defer abandon(nil)
 	go func() {
 		for sleep.For(ctx, time.Second) {
 			if _, err := mon.AskList(ctx, id); err != nil {
-				cancel()
+				abandon(errStoppedAnswering)
 			}
 		}
 	}()
-	return mon.Cluster.Call(ctx, id, path, in, out)
+	err := mon.Cluster.Call(ctx, id, path, in, out)
+	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), errStoppedAnswering) {
+		return errStoppedAnswering
+	}
+	return err
 }
+
+var errStoppedAnswering = errors.New("it has stopped answering")
 
 // AnswerAge is the maximum age of a survey that the decision tables use.
 const AnswerAge = 2 * time.Second
