@@ -64,6 +64,14 @@ func Baking(up *model.Upgrade) bool {
 	return othersWait
 }
 
+// BakeTimeLeft reports whether a run is baking, and has not yet had its whole time.
+func BakeTimeLeft(up *model.Upgrade) bool {
+	if !Baking(up) || AwaitsApproval(up) {
+		return false
+	}
+	return up.Bake == nil || up.Bake.Passed < BakeTime(up.Options)
+}
+
 // BakeTime returns how long the first hosts are watched.
 func BakeTime(o model.Options) time.Duration {
 	d, _ := time.ParseDuration(o.More[model.OptionBake]) // 0 without the option; a start has checked it

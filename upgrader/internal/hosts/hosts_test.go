@@ -322,6 +322,23 @@ func TestList_StatesWhileApprovalWaits(t *testing.T) {
 	}
 }
 
+// A blackout keeps a bake from ending when its time has passed.
+func TestList_StatesAfterBakeTime(t *testing.T) {
+	s := newScene(t)
+	s.stands(model.BakeApproval, "")
+	up := s.Runs()[0]
+	up.Options.More = map[string]string{model.OptionBake: "1h"}
+	for passed, want := range map[time.Duration][2]string{time.Minute: {"bakes", "bakes"}, time.Hour: {"done", "has hosts left"}} {
+		up.Bake = &model.Bake{Passed: passed}
+		if got := state(s.Picture, "1", s.now); got != want[0] {
+			t.Errorf("after %s the first host is %q, want %q", passed, got, want[0])
+		}
+		if got := describeEarlier(up); !strings.Contains(got, want[1]) {
+			t.Errorf("after %s a schedule says %q, want %q", passed, got, want[1])
+		}
+	}
+}
+
 func TestStart_OfflinePatchNeedsStagedDebs(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		ctx, offline := t.Context(), model.HostRun{Patch: true, Offline: true, Reboot: model.RebootNever}

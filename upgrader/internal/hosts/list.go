@@ -113,7 +113,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return "failed, and healthy again: see `theseus run why " + target.Short(up.ID) + "`"
 	case row.Step == model.StepFailed, dispatch.LeftBehind(row):
 		return "failed: see `theseus run why " + target.Short(up.ID) + "`"
-	case rollout.Finished(row) && dispatch.Baking(up) && slices.Contains(up.Options.First, id) && !dispatch.AwaitsApproval(up):
+	case rollout.Finished(row) && dispatch.BakeTimeLeft(up) && slices.Contains(up.Options.First, id):
 		return "bakes"
 	case rollout.Finished(row):
 		return string(row.Step)

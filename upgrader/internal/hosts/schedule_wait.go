@@ -55,7 +55,7 @@ func describeEarlier(up *model.Upgrade) string {
 		state = "is paused"
 	case dispatch.AwaitsApproval(up):
 		state = "awaits approval"
-	case dispatch.Baking(up):
+	case dispatch.BakeTimeLeft(up):
 		state = "bakes"
 	case len(up.Options.First) > 0:
 		state = "has hosts left"
