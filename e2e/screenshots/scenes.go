@@ -20,7 +20,7 @@ type scene struct {
 var scenes = []scene{
 	{name: "idle", view: "Now", shows: "All 3 members run 1.0.0", screens: []string{"light", "dark"}},
 	{name: "staged", view: "Upgrade", do: func(s *studio, p *browser.Page) error { return p.Choose(s.bad) }, shows: "Nothing blocks the start.", screens: []string{"light"}},
-	{name: "failed", view: "Now", do: startUpgrade("1.0.1", "10s"), shows: "\nfailed", screens: []string{"light", "dark", "phone"}}, // the transcript loads last
+	{name: "failed", view: "Now", do: startUpgrade("1.0.1", "10s"), shows: "requests failed\n", screens: []string{"light", "dark", "phone"}}, // all members have a result
 	{name: "question", view: "Now", do: func(_ *studio, p *browser.Page) error { return p.Click("Unstage 1.0.1") }, shows: "Cannot be undone", screens: []string{"light"}},
 	{name: "reverted", do: rollBack, shows: "was rolled back to 1.0.0", screens: []string{"light"}},
 	{name: "rolling", do: rollOut, shows: "Upgrading 1.0.0 → 1.1.0", screens: []string{"light", "dark", "phone"}},

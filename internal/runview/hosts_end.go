@@ -30,8 +30,8 @@ func endedHostRun(r Run) Summary {
 		s.Next = nextAfterFailure(r, failed)
 	}
 	for _, n := range failed {
-		if givenUp(n) && needsRepair(n) && !r.Past {
-			s.Choices = append(s.Choices, Choice{"theseus system ha remove " + n.Name, "take it out of the cluster, only if it is gone for good"})
+		if givenUp(n) && !r.Past {
+			s.offerAfterGiveUp(r, n)
 		}
 	}
 	if !slices.ContainsFunc(failed, needsRepair) {
@@ -42,6 +42,15 @@ func endedHostRun(r Run) Summary {
 	}
 	s.Next = sentences(s.Next, waitText(r.wait()))
 	return s
+}
+
+func (s *Summary) offerAfterGiveUp(r Run, n Node) {
+	if i := indexOf(s.Choices, kind.CommandFor(r.ID, "start")); i >= 0 && n.work().Stage == model.HostRebooting {
+		s.Choices[i].Effect += "; " + n.Name + " may reboot again"
+	}
+	if needsRepair(n) {
+		s.Choices = append(s.Choices, Choice{"theseus system ha remove " + n.Name, "take it out of the cluster, only if it is gone for good"})
+	}
 }
 
 func finishedHostsText(r Run, leftOut []LeftOut) string {
@@ -65,8 +74,8 @@ func finishedHostsText(r Run, leftOut []LeftOut) string {
 	}
 	updates := model.Counted(countDistinct(installed), updateNoun(r))
 	var rest string
-	if n := countLeftOut(leftOut); n > 0 {
-		rest = ", " + model.Counted(n, "update") + " left out"
+	if len(leftOut) > 0 {
+		rest = ", " + countLeftOut(leftOut) + " left out"
 	}
 	switch {
 	case !r.Hosts.Patch && len(changed) == 0:

@@ -109,7 +109,7 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Next = cmp.Or(sentence(thenText(r.wait())), waitText(r.wait()))
 	case CauseFirstDown:
 		s.pauseBake(r, c, agree(c.Hosts, "does not answer", "do not answer"))
-		s.Next = "The bake goes on by itself once the host is back. If it stays away, you must check its console."
+		s.Next = "The bake goes on by itself once the host is back. If it stays away, the run will need you."
 	case CauseFirstIll:
 		s.pauseBake(r, c, agree(c.Hosts, "is", "are")+" not known to be well")
 		s.Next = "The bake goes on by itself once the cause below has ended."
@@ -124,10 +124,10 @@ func (s *Summary) explain(r Run, c Cause) bool {
 			{"theseus host withhold PACKAGE --reason TEXT", "refuse one update first"}}
 	case CauseBlackout:
 		s.Headline = headline(r.subject()+" waits for the end of the blackout "+c.Name+".", r.subject()+" waits for a blackout to end.")
-		s.Next = sentences("the blackout "+blackoutText(c), "Then "+agree(c.Hosts, "follows", "follow")+windowText(r))
+		s.Next = sentences("the blackout "+blackoutText(c), "Then "+agree(c.Hosts, "follows", "follow")+windowText(r)+approvedText(r))
 		s.offerIgnore(r, model.IgnoreBlackout, "go on in spite of the blackout")
 	case CauseAlerts:
-		s.Headline = headline(r.subject()+" is held by the alerts of "+c.Name+".", r.subject()+" is held by alerts.")
+		s.Headline = headline(r.subject()+" waits for the alerts of "+c.Name+" to end.", r.subject()+" waits for alerts to end.")
 		s.Next = sentence("it waits for " + c.Detail)
 		s.offerIgnore(r, model.IgnoreAlerts, "go on in spite of these alerts")
 	case CauseWayBack:
@@ -152,7 +152,7 @@ func (s *Summary) pauseBake(r Run, c Cause, why string) {
 func (s *Summary) failMigration(r Run, c Cause) {
 	_, to := r.Versions()
 	s.Headline = headline("The migration "+c.Name+" of "+r.product()+" "+to+" has failed.", "The migration "+c.Name+" has failed.")
-	s.Next = "The data may be migrated in part. Remove the cause, then run the migration again."
+	s.Next = "The data may be migrated in part, and stays so until you act. Remove the cause, then run the migration again."
 	if i := indexOf(s.Choices, kind.CommandFor("", "rollback")); i >= 0 && r.DataAfterRollback != "" {
 		s.Choices[i].Effect += "; " + r.DataAfterRollback
 	}
@@ -172,6 +172,13 @@ func windowText(r Run) string {
 		return ""
 	}
 	return " in the window " + r.Window
+}
+
+func approvedText(r Run) string {
+	if r.Selection[model.OptionRequireApproval] == "" {
+		return ""
+	}
+	return ", with the updates that you have approved"
 }
 
 // offerIgnore describes the choice that lifts a hold, and puts it first.

@@ -8,8 +8,8 @@ import (
 
 // Summary is what an operator reads about a run, in the order in which the front ends show it.
 type Summary struct {
-	Headline string `json:"headline"`           // the outcome, in at most HeadlineLimit bytes
-	Services string `json:"services,omitempty"` // their health, which tells whether clients are affected
+	Headline string `json:"headline"`          // the outcome, in at most HeadlineLimit bytes
+	Clients  string `json:"clients,omitempty"` // whether they are affected, and on what grounds
 
 	NeedsYou bool     `json:"needs-you"`
 	Next     string   `json:"next,omitempty"` // the operator's next step, or else the run's
@@ -46,7 +46,7 @@ func Summarize(r Run) Summary {
 	default:
 		s = endedUpgrade(r)
 	}
-	s.Services = servicesText(r)
+	s.Clients = clientsText(r)
 	s.Evidence = append(s.Evidence, failures(r)...)
 	for _, n := range r.Nodes {
 		s.addHost(n, resultOf(r, n))

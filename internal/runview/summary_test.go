@@ -68,7 +68,7 @@ func TestSummarize_EachUpdateHasItsReason(t *testing.T) {
 		Withheld: []model.Withheld{
 			{PackageVersion: model.PackageVersion{Package: "libssl3", Source: "openssl"}, Run: "r", Reason: `failed on n1: nginx has failed; the log of nginx ends with "x`},
 			{PackageVersion: model.PackageVersion{Package: "jq", Source: "jq"}, By: "eve", Reason: "it is slow"}}}
-	want := `Patched 1 of 2 hosts: 1 update installed, 4 updates left out.
+	want := `Patched 1 of 2 hosts: 1 update installed, 4 updates (5 packages) left out.
 Needs you: no
 n1: done: 1 update installed
 n2: left out of this run
@@ -98,17 +98,35 @@ func TestSummarize_LongNames(t *testing.T) {
 }
 
 func TestServicesText(t *testing.T) {
+	n1, n2, n3 := []string{"n1"}, []string{"n2"}, []string{"n3"}
 	both := []string{"n1", "n2"}
-	for want, health := range map[string][]Health{
-		"": nil,
-		"healthy on all 2 hosts, as last reported":                 {{Service: "a", Healthy: both}},
-		"a is not healthy on n2; otherwise healthy, on n1":         {{Service: "a", Healthy: both[:1], Unhealthy: both[1:]}},
-		"a is healthy on no host; otherwise healthy, on n1 and n2": {{Service: "a", Unhealthy: both}, {Service: "b", Healthy: both}},
-		"n1 and n2 are out of service":                             {{Service: "a", Unknown: both}},
+	for _, c := range []struct {
+		health []Health
+		want   string
+	}{
+		{nil, ""},
+		{[]Health{{Service: "a", Healthy: both}}, "served: all services are healthy on all 2 hosts, as last reported"},
+		{[]Health{{Service: "a", Healthy: both, Unknown: n3}},
+			"served by the other hosts: all services are healthy on n1 and n2, as last reported; the state of n3 is unknown"},
+		{[]Health{{Service: "a", Healthy: n1, Unknown: n2}},
+			"may be affected: all services are healthy on n1, as last reported; the state of n2 is unknown"},
+		{[]Health{{Service: "a", Healthy: both}, {Service: "b", Unknown: n3}},
+			"may be affected: all services are healthy on n1 and n2, as last reported; the state of n3 is unknown"},
+		{[]Health{{Service: "a", Unknown: both}}, "may be affected: the state of n1 and n2 is unknown"},
+		{[]Health{{Service: "a", Healthy: both, Unhealthy: n3}}, "may be affected: a is not healthy on n3, as last reported"},
+		{[]Health{{Service: "a", Unhealthy: both}, {Service: "b", Healthy: both}}, "affected: a is healthy on no host, as last reported"},
 	} {
-		if got := servicesText(Run{Service: "a", Health: health}); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := servicesText(c.health); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
+	}
+}
+
+func TestProbesText_NamesMembersWithoutResults(t *testing.T) {
+	r := Run{Nodes: []Node{{Name: "n1", Impact: &Impact{Probes: 6, Failed: 1}}, {Name: "n2"}}}
+	const want = "Theseus's own API answered 5 of 6 test requests during the upgrade, not counting n2"
+	if got := clientsText(r); got != want {
+		t.Errorf("got %q", got)
 	}
 }
 
@@ -136,6 +154,10 @@ func TestLine(t *testing.T) {
 		"T n1: turn granted, attempt 2": "T n1: attempt 2",
 		"T n1: passed its trial run, commands replayed: 11":          "T n1: passed its trial run",
 		"T n1: undoes 3 packages, because a has failed":              "T n1: undoes 3 packages",
+		"T fill: failed on n1: run failed (exit status 1): oops":     "T fill: failed on n1",
+		"T started by eve: bake 1m, requireApproval true":            "T started by eve: bake 1m, with an approval",
+		"T eve has approved jq=1.6 (list 5fa56aaf)":                  "T eve has approved jq=1.6",
+		"T n2: it could not be checked: context canceled":            "T n2: it could not be checked: it has stopped answering",
 		"T failed: n1: it died":                                      "T failed",
 		"T n1: warning: port 22 is closed; warning: a route is gone": "T n1: warning: port 22 is closed; warning: a route is gone",
 	} {

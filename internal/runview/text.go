@@ -17,7 +17,7 @@ func (s Summary) Text() string {
 			}
 		}
 	}
-	add("Services: ", s.Services)
+	add("Clients: ", s.Clients)
 	add("", NeedsYouLine(s.NeedsYou))
 	add("Next: ", s.Next)
 	for _, c := range s.Choices {

@@ -18,8 +18,12 @@ var rewordings = []struct {
 	{lazyregexp.New(`members attested their own copies`), "members have checked their copies"},
 	{lazyregexp.New(`they need an earlier proof, or wait as untried`), "they may have to wait"},
 	{lazyregexp.New(`^rolling: `), ""},
+	{lazyregexp.New(`, requireApproval true`), ", with an approval"},
+	{lazyregexp.New(` \(list [0-9a-f]+\)$`), ""},
+	{lazyregexp.New(`(could not be (?:checked|probed)): context canceled$`), "$1: it has stopped answering"},
 	// The summary has the result and the causes.
 	{lazyregexp.New(`^(finished|failed|\S+: (?:failed|reverted)): .*`), "$1"},
+	{lazyregexp.New(`^(\S+: failed on \S+): .*`), "$1"},
 	{lazyregexp.New(`^(\S+: (?:undoes \d+ packages?|installs \d+ updates? again)), because .*`), "$1"},
 	{lazyregexp.New(`^(rolling back to [^:]*): .*`), "$1"},
 	{lazyregexp.New(`^(rolled back to .*?); cause: .*`), "$1"},

@@ -190,12 +190,18 @@ func UpdateReason(u model.JudgedUpdate) string {
 	return cmp.Or(u.Why, string(u.State))
 }
 
-func countLeftOut(all []LeftOut) int {
-	var sources []string
+// countLeftOut counts updates, and also their packages if the table below names more of those.
+func countLeftOut(all []LeftOut) string {
+	var sources, packages []string
 	for _, l := range all {
 		sources = append(sources, l.Sources...)
+		packages = append(packages, l.Packages...)
 	}
-	return countDistinct(sources)
+	text := model.Counted(countDistinct(sources), "update")
+	if n := countDistinct(packages); n > countDistinct(sources) {
+		text += " (" + model.Counted(n, "package") + ")"
+	}
+	return text
 }
 
 // countUpdates counts the packages of one source as one update.

@@ -83,6 +83,8 @@ func nextAfterFailedUpgrade(r Run, choices []Choice) string {
 	reverted := r.At(model.StepReverted)
 	ahead := r.At(model.StepDone)
 	switch {
+	case !r.NeedsOperator && r.RollBack == model.BackDone && offers(choices, "unstage"):
+		return "The package stays staged until you delete it or start it again."
 	case !r.NeedsOperator:
 		return ""
 	case len(r.At(model.StepFailed)) > 0:
@@ -90,7 +92,7 @@ func nextAfterFailedUpgrade(r Run, choices []Choice) string {
 	case len(ahead) > 0 && offers(choices, "rollback"):
 		return "Two versions run now. Roll the upgrade back, or remove the cause and try again."
 	case len(reverted) > 0 && len(ahead) == 0 && r.allHealthy():
-		return "The old version runs. Stage a corrected package, or remove the cause and try again."
+		return "Nothing is urgent: the old version runs. Stage a corrected package, or remove the cause and try again."
 	}
 	return "Remove the cause, then try again."
 }

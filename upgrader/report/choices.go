@@ -13,7 +13,7 @@ import (
 // The operator's choices, as commands.
 const (
 	chooseStart   = "theseus system upgrade start: continue where it stopped, once `theseus system upgrade check` finds no problems"
-	chooseAgain   = "theseus system upgrade start: every member is upgraded to the new version again"
+	chooseAgain   = "theseus system upgrade start: upgrade to the new version again"
 	ChooseForce   = "theseus system upgrade start --force: retry this build, which failed before"
 	ChoosePause   = "theseus system upgrade pause: pause after the current step"
 	ChooseResume  = "theseus system upgrade resume"

@@ -38,7 +38,7 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 	switch j := p.Job; {
 	case j.OfService() != nil && j.State == model.JobFailed:
 		w.What, w.Since = "the operator: "+w.What, j.Ended
-		w.Choices = choices("theseus jobs log "+j.ID, "theseus jobs run "+j.Action+": runs it again")
+		w.Choices = choices("theseus jobs log "+j.ID, "theseus jobs run "+j.Action+": run it again")
 	case j.OfService() != nil:
 		attemptWait(p, w, back)
 	case j != nil && j.State == model.JobFailed:

@@ -8,6 +8,7 @@ export function impactOf(members) {
   return {
     probes: all.reduce((sum, impact) => sum + impact.probes, 0),
     failed: all.reduce((sum, impact) => sum + impact["failed-probes"], 0),
+    untested: members.filter((member) => !member.impact).map((member) => member.name),
     stall: Math.max(...all.map((impact) => millis(impact["longest-stall"]))),
   };
 }

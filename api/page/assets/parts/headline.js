@@ -1,6 +1,6 @@
 // The cluster's state as one sentence and three numbers in fixed positions, with the summary of its run.
 import { quorumOf } from "../cluster.js";
-import { nounOf } from "../hosts.js";
+import { few, nounOf } from "../hosts.js";
 import { html } from "../html.js";
 import { impactOf } from "../impact.js";
 import { span, useClock } from "../moment.js";
@@ -18,7 +18,7 @@ export function Headline({ seen, members, session, calls = 0, called }) {
   const { title, more } = summary ? { title: summary.headline } : rests ? atRest(members) : atWork(upgrade, members);
   const rest = { ...summary };
   if (called) delete rest.next;
-  if (impactOf(members) && !upgrade?.hosts) delete rest.services; // the numbers count the same requests
+  if (impactOf(members) && !upgrade?.health) delete rest.clients; // the numbers count the same requests
   return html`<header class="headline">
     <div><h1 aria-live="polite">${title}</h1>${!summary && html`<p><${Prose} text=${more ?? ""} /></p>`}</div>
     <dl><${Numbers} seen=${seen} members=${members} calls=${calls} /></dl>
@@ -67,8 +67,10 @@ function Numbers({ seen, members, calls }) {
   if (!upgrade || upgrade.completed || upgrade.status === "staged") return html`<${Number} value=${problems} of=${problems === 1 ? "problem" : "problems"} bad=${problems > 0} />`;
   if (upgrade.hosts) return html`<${Number} value=${through} unit="of ${upgrade.nodes.length}" of="hosts done" /><${Left} upgrade=${upgrade} />`;
   if (!impact) return html`<${Number} value=${through} unit="of ${members.length}" of="${unitOf(members)}s ${upgrade.restart ? "restarted" : "upgraded"}" /><${Left} upgrade=${upgrade} />`;
+  const counts = impact.untested.length > 0 ? `requests failed, not counting ${few(impact.untested)}` : "requests failed";
   return html`
-    <${Number} value=${impact.failed} unit="of ${impact.probes.toLocaleString()}" of="requests failed" good=${impact.failed === 0} bad=${impact.failed > 0} />
+    <${Number} value=${impact.failed} unit="of ${impact.probes.toLocaleString()}" of=${counts}
+      good=${impact.failed === 0 && impact.untested.length === 0} bad=${impact.failed > 0} />
     <${Number} ...${split(span(impact.stall))} of="longest stall" />
     <${Left} upgrade=${upgrade} />`;
 }

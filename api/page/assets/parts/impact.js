@@ -1,4 +1,5 @@
 // The impact on each member's clients over time.
+import { few } from "../hosts.js";
 import { html } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
 
@@ -8,6 +9,7 @@ const legend = { quick: `answered within ${slow} ms`, slow: "answered later", ba
 
 export function Impact({ members }) {
   const probed = members.filter((member) => member.impact);
+  const untested = members.filter((member) => !member.impact).map((member) => member.name);
   const series = probed.flatMap((member) => member.impact.series ?? []);
   const times = series.map((moment) => +new Date(moment.at));
   const range = { from: Math.min(...times), to: Math.max(...times) + 1000, most: Math.max(slow, ...series.map((moment) => moment["slowest-ms"])) };
@@ -21,6 +23,7 @@ export function Impact({ members }) {
     </tr>`)}</tbody>
     ${series.length > 0 && html`<tfoot><tr><td></td><td><${Moment} at=${range.from} /><${Moment} at=${range.to} /></td><td></td><td></td></tr></tfoot>`}
   </table>
+  ${untested.length > 0 && html`<p class="work">There is no result for ${few(untested)}.</p>`}
   <ul class="legend">${Object.entries(legend).map(([kind, text]) => html`<li key=${kind}><i class=${kind} />${text}</li>`)}</ul>`;
 }
 

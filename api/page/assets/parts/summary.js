@@ -18,10 +18,10 @@ const onHosts = (hosts, text) => (hosts ? `${few(hosts, 6)}: ${text}` : text);
 
 // Summary shows all but the headline.
 export function Summary({ summary, session }) {
-  const { services, next, choices = [], notes = [], evidence = [], "left-out": leftOut = [] } = summary;
+  const { clients, next, choices = [], notes = [], evidence = [], "left-out": leftOut = [] } = summary;
   const commands = choices.filter(({ command }) => command);
   const rows = [
-    ["Services", services && [services]],
+    ["Clients", clients && [clients]],
     ["Next", next && [html`<${Prose} plain text=${next} />
       <${RemedyButtons} text=${commands.map(({ command }) => `\`${command}\``).join()} session=${session} />
       ${choices.length > 0 && html`<details><summary>In a shell</summary>${choices.map(({ command, effect }) => html`

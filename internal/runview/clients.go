@@ -1,0 +1,111 @@
+package runview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file says whether clients are affected. Theseus sees no clients, so each verdict comes with its grounds.
+
+func clientsText(r Run) string {
+	text := servicesText(r.Health)
+	probes := probesText(r)
+	if text == "" || probes == "" {
+		return text + probes
+	}
+	return text + "; " + probes
+}
+
+// servicesText judges by the hosts' last reports.
+func servicesText(all []Health) string {
+	if len(all) == 0 {
+		return ""
+	}
+	var down, faults, healthy, unknown []string
+	for _, h := range all {
+		healthy = append(healthy, h.Healthy...)
+		unknown = append(unknown, h.Unknown...)
+		if h.isDown() {
+			down = append(down, h.Service)
+		} else if len(h.Unhealthy) > 0 {
+			faults = append(faults, h.Service+" is not healthy on "+list(h.Unhealthy))
+		}
+	}
+	if len(down) > 0 {
+		faults = slices.Insert(faults, 0, agree(down, "is", "are")+" healthy on no host")
+	}
+	healthy = slices.Compact(natural.Sorted(healthy))
+	unknown = slices.Compact(natural.Sorted(unknown))
+
+	var grounds []string
+	switch {
+	case len(faults) > 0:
+		grounds = append(grounds, strings.Join(faults, "; ")+", as last reported")
+	case len(unknown) == 0:
+		grounds = append(grounds, "all services are healthy on "+everyHost(len(healthy))+", as last reported")
+	case len(healthy) > 0:
+		grounds = append(grounds, "all services are healthy on "+list(healthy)+", as last reported")
+	}
+	if len(unknown) > 0 {
+		grounds = append(grounds, "the state of "+list(unknown)+" is unknown")
+	}
+	return verdict(all) + ": " + strings.Join(grounds, "; ")
+}
+
+func verdict(all []Health) string {
+	switch {
+	case slices.ContainsFunc(all, Health.isDown):
+		return "affected"
+	case slices.ContainsFunc(all, Health.isInDoubt):
+		return "may be affected"
+	case slices.ContainsFunc(all, Health.isReduced):
+		return "served by the other hosts"
+	}
+	return "served"
+}
+
+// isDown reports whether every instance has reported a fault.
+func (h Health) isDown() bool { return len(h.Healthy)+len(h.Unknown) == 0 }
+
+// isInDoubt reports whether an instance has a fault, or no majority is known to be healthy. A faulty instance may be the leader.
+func (h Health) isInDoubt() bool { return len(h.Unhealthy) > 0 || len(h.Healthy) <= len(h.Unknown) }
+
+// isReduced reports whether some instance is not known to be healthy.
+func (h Health) isReduced() bool { return len(h.Unhealthy)+len(h.Unknown) > 0 }
+
+// allHealthy reports whether every host has reported each of its services as healthy.
+func (r Run) allHealthy() bool { return !slices.ContainsFunc(r.Health, Health.isReduced) }
+
+func everyHost(n int) string {
+	if n == 1 {
+		return "the only host"
+	}
+	return "all " + model.Counted(n, "host")
+}
+
+// probesText counts the requests that the members have sent to each other in an upgrade of Theseus. The results for a member
+// that was down come last, so the text names the members that have none.
+func probesText(r Run) string {
+	var sent, failed int
+	var untested []string
+	for _, n := range r.Nodes {
+		if n.Impact == nil {
+			untested = append(untested, n.Name)
+			continue
+		}
+		sent += n.Impact.Probes
+		failed += n.Impact.Failed
+	}
+	if sent == 0 || !r.ofTheseus() {
+		return ""
+	}
+	text := fmt.Sprintf("Theseus's own API answered %d of %d test requests during the upgrade", sent-failed, sent)
+	if len(untested) > 0 {
+		text += ", not counting " + list(untested)
+	}
+	return text
+}
