@@ -61,10 +61,17 @@ func hostResult(r Run, n Node) string {
 		return "had nothing to do"
 	case n.Host == nil:
 		return StepWord(n)
+	case n.At(model.StepWaiting) && r.followsFirst(n) && len(w.Packages) > 0: // it gets only those that pass the bake
+		return "not changed yet; up to " + plannedWork(w)
 	case n.At(model.StepWaiting):
 		return "not changed yet; planned: " + plannedWork(w)
 	}
 	return StepWord(n) + ": " + plannedWork(w)
+}
+
+// followsFirst reports whether a host waits for the run's first hosts.
+func (r Run) followsFirst(n Node) bool {
+	return !n.First && slices.ContainsFunc(r.Nodes, func(other Node) bool { return other.First })
 }
 
 func plannedWork(w model.HostWork) string {

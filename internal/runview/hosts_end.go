@@ -178,7 +178,7 @@ func nextAfterFailure(r Run, failed []Node) string {
 	case r.Past:
 		return ""
 	case len(ill) > 0 && givenUp(ill[0]):
-		return "Check the console of " + list(names(ill)) + ". Once the host is back, resume or stop the run."
+		return "Check the console of " + list(names(ill)) + " now. Once the host is back, resume or stop the run."
 	case len(ill) > 0 && r.Hosts.Undo:
 		return "Repair " + list(names(ill)) + ", then resume the undo. If its service only lacks a quorum, resume at once."
 	case len(ill) > 0 && r.NeedsOperator:

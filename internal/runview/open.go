@@ -97,7 +97,7 @@ func (s *Summary) explain(r Run, c Cause) bool {
 	case CauseLost:
 		s.Headline = headline(agree(c.Hosts, "has", "have")+" not returned from "+r.absence(c.Hosts)+", so the run waits.",
 			"A host has not returned from its turn.")
-		s.Next = "Check the console of " + list(c.Hosts) + ". The run goes on by itself once the host is back."
+		s.Next = "Check the console of " + list(c.Hosts) + " now. The run goes on by itself once the host is back."
 		s.Choices = commandsOf(r)
 		s.NeedsYou = true
 	case CausePaused:
@@ -116,8 +116,8 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Evidence = []Evidence{parseReason("", c.Detail)}
 	case CauseApproval:
 		s.Headline = headline(r.subject() + " has passed its bake, and waits for your approval.")
-		s.Next = "Review the list, which says whether each update has run on the first hosts. " +
-			agree(c.Hosts, "gets", "get") + " them once you approve."
+		s.Next = agree(c.Hosts, "stays", "stay") + " unchanged until you approve the updates. " +
+			"Review the list, which says whether each has run on the first hosts."
 		s.Choices = []Choice{
 			{"theseus run approve " + id + " --dry-run", "show the updates"},
 			{"theseus run approve " + id, "approve them"},

@@ -283,7 +283,7 @@ func dataAfterRollback(up *model.Upgrade) string {
 	left := "their changes are undone"
 	stays := func(m model.Migration) bool { return m.Phase == model.Migrate && !m.Undo }
 	if up.OfServices() || slices.ContainsFunc(up.Archive.Migrations, stays) {
-		left = "changes that cannot be undone stay, so the previous version must be able to read them"
+		left = "changes that cannot be undone stay, and Theseus does not check that the previous version can read them"
 	}
 	if offline := len(up.Archive.MigrationsOf(model.Offline)); offline > 0 && offline == len(up.Archive.Migrations) {
 		left = "the data fits the previous version"
