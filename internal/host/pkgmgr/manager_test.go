@@ -52,3 +52,12 @@ func TestQuoteCause_SkipsWarnings(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// deb-systemd-invoke prints the unit's journal, whose last lines are systemd's.
+func TestQuoteCause_PrefersLoaderError(t *testing.T) {
+	got := QuoteCause("Setting up a (1) ...\na[7]: a: symbol lookup error: undefined symbol: f\n" +
+		"systemd[1]: Failed to start a.service.\ndpkg: error processing package a (--configure):\n")
+	if want := "a[7]: a: symbol lookup error: undefined symbol: f dpkg: error processing package a (--configure):"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

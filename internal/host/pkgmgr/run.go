@@ -69,15 +69,20 @@ var (
 // QuoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.
 func QuoteCause(output string) string {
 	var causes []string
-	var previous string
+	var lastWords string // of a maintainer script: its line that names a cause, or else its last one
 	for line := range strings.Lines(strings.ReplaceAll(scrub.Output(output), "\r", "")) {
 		if cause.MatchString(line) && !aside.MatchString(line) && len(causes) < 3 {
-			if len(causes) == 0 && strings.HasPrefix(line, "dpkg: error processing") && !progress.MatchString(previous) {
-				line = previous + line // the last words of a maintainer script
+			if len(causes) == 0 && strings.HasPrefix(line, "dpkg: error processing") {
+				line = lastWords + line
 			}
 			causes = append(causes, shell.Excerpt(line))
 		}
-		previous = line
+		switch {
+		case progress.MatchString(line):
+			lastWords = ""
+		case shell.NamesCause(line), !shell.NamesCause(lastWords):
+			lastWords = line
+		}
 	}
 	if len(causes) == 0 {
 		return shell.Excerpt(scrub.Output(output))

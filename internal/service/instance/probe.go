@@ -14,7 +14,6 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
-	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/scrub"
 )
 
@@ -139,15 +138,12 @@ func Log(ctx context.Context, l records.Local, name string) (string, error) {
 	return "the log of " + u.Name + " " + quoteLog(strings.Split(log, "\n")), nil
 }
 
-// namesCause matches a line such as the last one of a Python traceback, or the first of a Go panic.
-var namesCause = lazyregexp.New(`^\S*(Error|Exception): |^panic: |\[ERROR\]|(?i)\bfatal\b`)
-
 // quoteLog quotes the last lines of a log, and an earlier one that names a cause.
 func quoteLog(lines []string) string {
 	end := max(len(lines)-3, 0)
 	text := `ends with "` + shell.Excerpt(strings.Join(lines[end:], "\n")) + `"`
 	for _, line := range slices.Backward(lines[:end]) {
-		if namesCause.MatchString(line) {
+		if shell.NamesCause(line) {
 			return `has "` + shell.Excerpt(line) + `" and ` + text
 		}
 	}
