@@ -81,7 +81,7 @@ func (f facts) summary(o model.Patching) string {
 			parts = append(parts, what+" "+natural.List(names, hostrun.Few))
 		}
 	}
-	add("updates wait on", f.hostsThat(func(h coveredHost) bool { return h.Updates > 0 }))
+	add("updates are missing on", f.hostsThat(func(h coveredHost) bool { return h.Updates > 0 }))
 	add("old code runs on", f.hostsThat(func(h coveredHost) bool { return h.Updates == 0 && h.OldCode }))
 	add("a withheld version is installed on", f.hostsThat(f.hasWithheld))
 	for _, u := range those(f.updates, isUnavailable) {

@@ -62,7 +62,7 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 		return cli.TooNew(err, withholding)
 	}
 	return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
-		table.Row(w, "PACKAGE", "VERSION", "SINCE", "BY", "REASON")
+		var rows [][]string
 		for _, one := range all {
 			if !one.ByHand() && !table.Wide(w) {
 				one.Reason = runview.CauseOf(one.Reason)
@@ -70,8 +70,9 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 			if one.Run != "" {
 				one.By = "run " + target.Short(one.Run)
 			}
-			table.Row(w, one.Package, cmp.Or(one.Version, "all"), table.Seconds(one.At), one.By, one.Reason)
+			rows = append(rows, []string{one.Package, cmp.Or(one.Version, "all"), table.Seconds(one.At), one.By, one.Reason})
 		}
+		table.Grid(w, []string{"PACKAGE", "VERSION", "SINCE", "BY", "REASON"}, rows)
 		return nil
 	})
 }

@@ -284,7 +284,7 @@ func (o *overview) print(w io.Writer) {
 			"follow it with `theseus jobs log "+r.Job+" --follow`")
 	}
 	for _, s := range o.Services {
-		table.Row(w, "service", services.Summary(s, o.hostsAtWork()...))
+		table.Said(w, "service", services.Summary(s, o.hostsAtWork()...))
 	}
 	issues := services.OwnTestFaults(o.Services...)
 	for _, issue := range o.Issues {

@@ -139,7 +139,7 @@ func hostsTable(w io.Writer, s model.Service) {
 
 // Summary describes a service's health in one line. inTurn names the hosts on which a patch or a reboot may have stopped it.
 func Summary(s model.Service, inTurn ...string) string {
-	var unhealthy, unserved, out []string
+	var unhealthy, unserved, out, silent []string
 	for _, m := range s.Members {
 		switch {
 		case m.Healthy && m.ClientFault != "":
@@ -147,6 +147,8 @@ func Summary(s model.Service, inTurn ...string) string {
 		case m.Healthy:
 		case slices.Contains(inTurn, m.Name):
 			out = append(out, m.Name)
+		case m.Offline:
+			silent = append(silent, m.Name)
 		default:
 			unhealthy = append(unhealthy, m.Name)
 		}
@@ -162,9 +164,12 @@ func Summary(s model.Service, inTurn ...string) string {
 		state = "running"
 	}
 	text := fmt.Sprintf("%s, %s on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")), state,
-		len(s.Members)-len(unhealthy)-len(out), model.Counted(len(s.Members), "host"))
+		len(s.Members)-len(unhealthy)-len(out)-len(silent), model.Counted(len(s.Members), "host"))
 	if len(out) > 0 {
 		text += ", out for its turn on " + strings.Join(out, ", ")
+	}
+	if len(silent) > 0 {
+		text += ", unknown on " + strings.Join(silent, ", ")
 	}
 	if len(unserved) > 0 {
 		text += ", client checks fail on " + strings.Join(unserved, ", ")

@@ -26,6 +26,13 @@ func TestServiceSummary_HostInTurn(t *testing.T) {
 	}
 }
 
+func TestServiceSummary_SilentHost(t *testing.T) {
+	s := model.Service{Name: "pg", Members: []model.ServiceMember{{Name: "n1", Offline: true}, {Name: "n2", Healthy: true}}}
+	if got := Summary(s); !strings.HasSuffix(got, "healthy on 1 of 2 hosts, unknown on n1") {
+		t.Error(got)
+	}
+}
+
 func TestServiceSummary_ClientFault(t *testing.T) {
 	s := model.Service{Name: "pg", Members: []model.ServiceMember{{Name: "n1", Healthy: true, ClientFault: "the login fails"}}}
 	if got := Summary(s); got != "pg, running on 1 of 1 host, client checks fail on n1: see `theseus service show pg`" {
