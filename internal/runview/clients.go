@@ -25,17 +25,18 @@ func servicesText(all []Health) string {
 	if len(all) == 0 {
 		return ""
 	}
-	var down, faults, healthy, unknown []string
+	var services, faults, healthy, unknown []string
 	for _, h := range all {
 		healthy = append(healthy, h.Healthy...)
 		unknown = append(unknown, h.Unknown...)
-		if h.isDown() {
-			down = append(down, h.Service)
-		} else if len(h.Unhealthy) > 0 {
+		if len(h.Healthy) > 0 {
+			services = append(services, h.Service)
+		}
+		if len(h.Unhealthy) > 0 && !h.isDown() {
 			faults = append(faults, h.Service+" is not healthy on "+list(h.Unhealthy))
 		}
 	}
-	if len(down) > 0 {
+	if down := downServices(all); len(down) > 0 {
 		faults = slices.Insert(faults, 0, agree(down, "is", "are")+" healthy on no host")
 	}
 	healthy = slices.Compact(natural.Sorted(healthy))
@@ -46,14 +47,33 @@ func servicesText(all []Health) string {
 	case len(faults) > 0:
 		grounds = append(grounds, strings.Join(faults, "; ")+", as last reported")
 	case len(unknown) == 0:
-		grounds = append(grounds, "all services are healthy on "+everyHost(len(healthy))+", as last reported")
+		grounds = append(grounds, agree(services, "is", "are")+" healthy on "+everyHost(len(healthy))+", as last reported")
 	case len(healthy) > 0:
-		grounds = append(grounds, "all services are healthy on "+list(healthy)+", as last reported")
+		grounds = append(grounds, agree(services, "is", "are")+" healthy on "+list(healthy)+", as last reported")
 	}
 	if len(unknown) > 0 {
 		grounds = append(grounds, "the state of "+list(unknown)+" is unknown")
 	}
 	return verdict(all) + ": " + strings.Join(grounds, "; ")
+}
+
+func downServices(all []Health) (down []string) {
+	for _, h := range all {
+		if h.isDown() {
+			down = append(down, h.Service)
+		}
+	}
+	return down
+}
+
+// addOutage calls for a person if a service is down after a run that needs nobody. A run at work may have stopped it on purpose.
+func (s *Summary) addOutage(r Run) {
+	down := downServices(r.Health)
+	if len(down) == 0 || s.NeedsYou || !r.Ended() {
+		return
+	}
+	s.NeedsYou = true
+	s.Next = "Check " + list(down) + " now, with `theseus service show " + down[0] + "`."
 }
 
 func verdict(all []Health) string {

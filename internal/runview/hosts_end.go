@@ -5,6 +5,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -27,7 +28,8 @@ func endedHostRun(r Run) Summary {
 		s.Headline = headline(sentences(text, othersText(r, failed)), sentence(text), plain)
 	}
 	if r.Outcome != model.OutcomeStopped && r.Status == "failed" {
-		s.Next = nextAfterFailure(r, failed)
+		s.Next = nextAfterFailure(r, failed, s.Choices)
+		s.Notes = notesAfterFailure(r)
 	}
 	for _, n := range failed {
 		if givenUp(n) && !r.Past {
@@ -167,7 +169,19 @@ func brokeText(r Run, w model.HostWork, service string) string {
 	return subject + " broke " + service
 }
 
-func nextAfterFailure(r Run, failed []Node) string {
+// notesAfterFailure names what the table of hosts cannot show.
+func notesAfterFailure(r Run) (notes []Note) {
+	if n := len(r.withheldByUndo()); n > 0 {
+		notes = append(notes, Note{Text: "this undo has withheld " + model.Counted(n, "version") + " from later patches; " +
+			"if that is not what you want, run `theseus host allow --run " + target.Short(r.ID) + "`"})
+	}
+	if r.Past {
+		notes = append(notes, Note{Text: "this was the state at the run's end; `theseus run list` shows later runs, such as an undo"})
+	}
+	return notes
+}
+
+func nextAfterFailure(r Run, failed []Node, choices []Choice) string {
 	var ill []Node
 	for _, n := range failed {
 		if needsRepair(n) {
@@ -181,6 +195,8 @@ func nextAfterFailure(r Run, failed []Node) string {
 		return "Check the console of " + list(names(ill)) + " now. Once the host is back, resume or stop the run."
 	case len(ill) > 0 && r.Hosts.Undo:
 		return "Repair " + list(names(ill)) + ", then resume the undo. If its service only lacks a quorum, resume at once."
+	case len(ill) > 0 && r.NeedsOperator && indexOf(choices, kind.CommandFor(r.ID, "undo")) >= 0:
+		return "Undo the patch; or repair " + list(names(ill)) + ", and then resume the run."
 	case len(ill) > 0 && r.NeedsOperator:
 		return "Repair " + list(names(ill)) + ", then resume the run."
 	case r.purpose() == model.PatchSearch && len(failed) == 1 && culprit(failed[0].work()) != "":
@@ -194,5 +210,5 @@ func nextAfterFailure(r Run, failed []Node) string {
 	case len(failed) > 0 && len(ill) == 0:
 		return "Nothing is urgent: " + agree(names(failed), "needs", "need") + " no repair. The run stays halted until you resume or stop it."
 	}
-	return "Remove the cause, then resume the run."
+	return "Remove the cause, then resume the run; or stop it, and start one with other options."
 }

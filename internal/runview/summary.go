@@ -47,6 +47,7 @@ func Summarize(r Run) Summary {
 		s = endedUpgrade(r)
 	}
 	s.Clients = clientsText(r)
+	s.addOutage(r)
 	s.Evidence = append(s.Evidence, failures(r)...)
 	for _, n := range r.Nodes {
 		s.addHost(n, resultOf(r, n))

@@ -89,7 +89,18 @@ func withholds(entry model.Withheld, w model.HostWork, name string) bool {
 	return entry.Package == bareName(name) || entry.Source == sourceOf(w, name)
 }
 
-// EntriesAmong returns those of the cluster's entries that are about the run's suspects, or the packages that it has left out.
+// withheldByUndo returns the entries that an undo has made at its start, whether or not it has reached a host.
+func (r Run) withheldByUndo() (found []model.Withheld) {
+	for _, entry := range r.Withheld {
+		if r.Hosts.Undo && entry.Run == r.ID {
+			found = append(found, entry)
+		}
+	}
+	return found
+}
+
+// EntriesAmong returns those of the cluster's entries that the run has made, or that are about its suspects or the packages
+// that it has left out.
 func (r Run) EntriesAmong(all []model.Withheld) (own []model.Withheld) {
 	names := map[string]bool{}
 	for _, n := range r.Nodes {
@@ -107,7 +118,8 @@ func (r Run) EntriesAmong(all []model.Withheld) (own []model.Withheld) {
 		}
 	}
 	for _, entry := range all {
-		if names[entry.Package] || names[entry.Source] {
+		made := entry.Run != "" && entry.Run == r.ID
+		if made || names[entry.Package] || names[entry.Source] {
 			own = append(own, entry)
 		}
 	}
