@@ -98,7 +98,7 @@ func checkHeldOnStaging(t *testing.T, l hostLab) {
 	const patch = patchNow + " --first env=staging --bake 1s"
 	l.publish(lab.IdleDeb("app", "1.4.0", ""))
 	l.on(l.Hosts[0], "apt-mark hold app")
-	wantWords(t, l.theseus(0, patch), "1 update left out", "it has not run on the first hosts: n1 holds it with apt-mark")
+	wantWords(t, l.theseus(0, patch), "1 update left out", "it was not tried on the first hosts: n1 holds it with apt-mark")
 	l.wantVersions("app", everywhere("1.3.1"))
 	wantWords(t, l.theseus(0, "host updates app"), "app 1.4.0")
 }

@@ -161,7 +161,7 @@ func TestUndo_SuspectsAndForward(t *testing.T) {
 	module := doorModule("2")
 	module.Files["/usr/share/perl5/Door.pm"] = "die"
 	l.publish(module, notes("2"))
-	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "The update of libdoor", "1 update undone, still installed: notes")
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "The update of libdoor", "1 update undone; still installed: notes")
 
 	// The old postinst fails, since its daemon refuses the new data.
 	l.publish(notes("3"), picky("1-2", "/usr/bin/touch /var/converted"))

@@ -128,7 +128,7 @@ func failedWork(n Node) string {
 	if !needsRepair(n) {
 		parts = append(parts, "healthy again")
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(parts, "; ")
 }
 
 // changesText names a few changes with their old versions, which a person needs to go back by hand. It counts more.

@@ -34,7 +34,7 @@ func TestSummarize_FailedPatch(t *testing.T) {
 		want         []string
 	}{
 		{"undone", ill, undone, []string{"The update of libpq5 broke patroni on n2, and was undone. No other host was changed.\n",
-			"n2 needs no repair", "n2: failed: 1 update undone, still installed: jq 1 -> 2, healthy again"}},
+			"n2 needs no repair", "n2: failed: 1 update undone; still installed: jq 1 -> 2; healthy again"}},
 		{"several suspects", ill, func(w *model.HostWork) { undone(w); w.Blame = nil }, []string{"The patch broke patroni on n2"}},
 		{"no suspect", ill, func(w *model.HostWork) { undone(w); w.Blame = &model.Blame{} }, []string{"The patch failed on n2, and was undone."}},
 		{"the undo fails", ill + "; the undo has failed: dpkg is locked", func(w *model.HostWork) { w.Undo.Result = model.UndoFailed },

@@ -195,7 +195,7 @@ func UpdateReason(u model.JudgedUpdate) string {
 	case u.State == model.UpdateReady:
 		return strings.TrimSuffix("any patch may install it; "+u.Why, "; ")
 	case u.State == model.UpdateUnproven && u.Why != "":
-		return "it has not run on the first hosts: " + u.Why
+		return "it was not tried on the first hosts: " + u.Why
 	case u.State == model.UpdateIll:
 		return "a first host that has it is not healthy: " + CauseOf(u.Why)
 	}

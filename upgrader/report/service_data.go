@@ -77,7 +77,7 @@ func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
 	case !adopted:
 		return ""
 	case len(dataplan.Lagging(job, o.Cluster, p.Members)) > 0:
-		return "it goes on when you upgrade " + dataplan.Place(o.Service, o.Cluster) + " with a package that has this migration"
+		return "it stays so until you upgrade " + dataplan.Place(o.Service, o.Cluster) + " with a package that has this migration"
 	}
 	return "run it with `theseus jobs run " + o.Name + "`"
 }
