@@ -111,7 +111,7 @@ func TestEndings_Stack(t *testing.T) {
 	l.wantEnding("blackout")
 
 	l.theseus(0, "blackout remove holidays")
-	wantWords(t, wait(0), "2 updates left out") // haproxy, and the three packages of PostgreSQL
+	wantWords(t, wait(0), "2 updates (4 packages) left out") // haproxy, and the three packages of PostgreSQL
 	l.wantEnding("patched")
 
 	l.begin(l.Hosts[0], "host", "reboot", last.Name, "--yes", "--deadline", "2m", "--max-wait", "1h")
