@@ -31,6 +31,7 @@ import (
 type overview struct {
 	run      client.Upgrade  // of which Upgrade has the main fields
 	summary  runview.Summary // of that run
+	causes   []runview.Cause // of its wait
 	eventful bool            // it has ended, or waits for a typed cause
 
 	Version   string          `json:"version"` // of the cluster
@@ -149,7 +150,8 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 		return o, err
 	}
 	o.summary = runview.Summarize(view)
-	o.eventful = view.Ended() || len(view.AllCauses()) > 0
+	o.causes = view.AllCauses()
+	o.eventful = view.Ended() || len(o.causes) > 0
 	o.count(peers, up.Nodes)
 	if up.ID != "" { // an older release has only that run
 		all, err := api.Runs(c.Context(), false)
@@ -347,6 +349,10 @@ func (o *overview) printSummary(w io.Writer) {
 
 // nextIsRun reports whether the next step of patching is the wait of the run, which has its own rows.
 func (o *overview) nextIsRun(p model.Patching) bool {
+	endsThen := func(c runview.Cause) bool { return c.Until != "" && c.Until == p.NextAt }
+	if slices.ContainsFunc(o.causes, endsThen) {
+		return true
+	}
 	return slices.ContainsFunc(p.Waits, func(w model.PatchWait) bool {
 		return w.Run == o.run.ID && w.Why != "" && strings.Contains(p.Next, w.Why)
 	})
