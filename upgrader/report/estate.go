@@ -97,7 +97,7 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 		if up.Bake.Earlier > 0 {
 			w.What += ", and " + rollout.Span(up.Bake.Earlier.Round(time.Second)) + " are waived or were done before"
 		}
-		w.What += "; the clock stands"
+		w.What += "; the bake is paused"
 		w.Why = up.Bake.Wait.Why
 	case up.Bake.Passed < whole:
 		w.Until = stampOf(timetext.Stored(up.Bake.At).Add(whole - up.Bake.Passed))
