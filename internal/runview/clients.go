@@ -11,13 +11,12 @@ import (
 
 // This file says whether clients are affected. Theseus sees no clients, so each verdict comes with its grounds.
 
-func clientsText(r Run) string {
-	text := servicesText(r.Health)
-	probes := probesText(r)
-	if text == "" || probes == "" {
-		return text + probes
+// ClientsLine joins Clients and Probes.
+func (s Summary) ClientsLine() string {
+	if s.Clients == "" || s.Probes == "" {
+		return s.Clients + s.Probes
 	}
-	return text + "; " + probes
+	return s.Clients + "; " + s.Probes
 }
 
 // servicesText judges by the hosts' last reports.

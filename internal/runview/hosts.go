@@ -88,7 +88,9 @@ func plannedWork(w model.HostWork) string {
 
 func doneWork(r Run, w model.HostWork) string {
 	var parts []string
-	if updates := countUpdates(w, packageNames(w.Packages)); len(w.Packages) > 0 && r.Hosts.Undo {
+	packages := packageNames(w.Packages)
+	updates := countBoth(sourcesOf(w, packages), packages) // the transcript counts packages
+	if len(w.Packages) > 0 && r.Hosts.Undo {
 		parts = append(parts, updates+" undone")
 	} else if len(w.Packages) > 0 {
 		parts = append(parts, updates+" installed")

@@ -206,9 +206,9 @@ func nextAfterFailure(r Run, failed []Node, choices []Choice) string {
 	case r.Hosts.Scheduled != nil:
 		return "The schedule tries again by itself."
 	case len(failed) == 1 && givenUp(failed[0]) && len(ill) == 0:
-		return failed[0].Name + " is back now, and healthy. The run stays halted until you resume or stop it."
+		return failed[0].Name + " is back now, and healthy. The run goes on only if you resume it."
 	case len(failed) > 0 && len(ill) == 0:
-		return "Nothing is urgent: " + agree(names(failed), "needs", "need") + " no repair. The run stays halted until you resume or stop it."
+		return "Nothing is urgent: " + agree(names(failed), "needs", "need") + " no repair. The run goes on only if you resume it."
 	}
 	return "Remove the cause, then resume the run; or stop it, and start one with other options."
 }

@@ -48,6 +48,8 @@ const (
 	CauseAlerts    CauseKind = "alerts"
 	CauseMigration CauseKind = "migration" // it has failed
 	CauseWayBack   CauseKind = "way-back"  // Hosts have lost a way back that the plan showed; Detail is that of the first
+
+	CauseUnfinished CauseKind = "unfinished-migration" // the run's rollback has left it so
 )
 
 // Health holds the hosts of one service by their last reports.

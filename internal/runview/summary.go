@@ -10,6 +10,7 @@ import (
 type Summary struct {
 	Headline string `json:"headline"`          // the outcome, in at most HeadlineLimit bytes
 	Clients  string `json:"clients,omitempty"` // whether they are affected, and on what grounds
+	Probes   string `json:"probes,omitempty"`  // the test requests to Theseus's own API that were answered
 
 	NeedsYou bool     `json:"needs-you"`
 	Next     string   `json:"next,omitempty"` // the operator's next step, or else the run's
@@ -46,7 +47,8 @@ func Summarize(r Run) Summary {
 	default:
 		s = endedUpgrade(r)
 	}
-	s.Clients = clientsText(r)
+	s.Clients = servicesText(r.Health)
+	s.Probes = probesText(r)
 	s.addOutage(r)
 	s.Evidence = append(s.Evidence, failures(r)...)
 	for _, n := range r.Nodes {

@@ -146,8 +146,8 @@ func TestSummarize_AfterTheEnd(t *testing.T) {
 func TestProbesText_NamesMembersWithoutResults(t *testing.T) {
 	r := Run{Nodes: []Node{{Name: "n1", Impact: &Impact{Probes: 6, Failed: 1}}, {Name: "n2"}}}
 	const want = "Theseus's own API answered 5 of 6 test requests during the upgrade, not counting n2"
-	if got := clientsText(r); got != want {
-		t.Errorf("got %q", got)
+	if s := Summarize(r); s.Probes != want || s.Clients != "" { // the dashboard shows Clients, and its own count
+		t.Errorf("got %q and %q", s.Clients, s.Probes)
 	}
 }
 

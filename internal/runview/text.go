@@ -17,7 +17,7 @@ func (s Summary) Text() string {
 			}
 		}
 	}
-	add("Clients: ", s.Clients)
+	add("Clients: ", s.ClientsLine())
 	add("", NeedsYouLine(s.NeedsYou))
 	add("Next: ", s.Next)
 	for _, c := range s.Choices {

@@ -209,6 +209,11 @@ func countLeftOut(all []LeftOut) string {
 		sources = append(sources, l.Sources...)
 		packages = append(packages, l.Packages...)
 	}
+	return countBoth(sources, packages)
+}
+
+// countBoth counts updates, and their packages too if those are more.
+func countBoth(sources, packages []string) string {
 	text := model.Counted(countDistinct(sources), "update")
 	if n := countDistinct(packages); n > countDistinct(sources) {
 		text += " (" + model.Counted(n, "package") + ")"

@@ -27,6 +27,10 @@ func endedUpgrade(r Run) Summary {
 		if r.RollBack == model.BackDone && r.DataAfterRollback != "" {
 			s.Notes = []Note{{Text: "migrations had begun: " + r.DataAfterRollback}}
 		}
+		if len(r.Causes) > 0 && r.Causes[0].Kind == CauseUnfinished {
+			s.NeedsYou = true
+			s.Next = sentences("Check now that the old version works with the data, which may be migrated in part", s.Next)
+		}
 	case len(r.Causes) > 0 && r.Causes[0].Kind == CauseMigration:
 		s.failMigration(r, r.Causes[0])
 	case r.FinalState == "" || len(r.FinalState) >= HeadlineLimit:

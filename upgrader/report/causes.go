@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -16,6 +17,9 @@ import (
 // causesOf returns the typed causes of the wait of the run in p. Package runview has their words.
 func causesOf(p ledger.Picture) []runview.Cause {
 	up := p.Upgrade
+	if rollbackOf(up) == model.BackDone {
+		return unfinishedCauses(p)
+	}
 	goesOn := p.NoLeader == "" && !up.Stop && up.Rollback == "" && !up.Outage.Active()
 	if !goesOn || up.Phase == model.PhaseStaged || up.Phase == model.PhaseFailed {
 		return nil
@@ -27,6 +31,16 @@ func causesOf(p ledger.Picture) []runview.Cause {
 		return wayBackCauses(p)
 	}
 	return slices.Concat(wayBackCauses(p), bakeCauses(p), holdCauses(p))
+}
+
+// unfinishedCauses returns the migrations of the run's package that are still unfinished.
+func unfinishedCauses(p ledger.Picture) (all []runview.Cause) {
+	for _, o := range p.ServiceData.Owed {
+		if dataplan.Declares(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
+			all = append(all, runview.Cause{Kind: runview.CauseUnfinished, Name: o.Name})
+		}
+	}
+	return all
 }
 
 // wayBackCauses returns one cause for all hosts that wait because they have lost a way back, or nil.

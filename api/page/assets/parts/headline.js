@@ -18,7 +18,6 @@ export function Headline({ seen, members, session, calls = 0, called }) {
   const { title, more } = summary ? { title: summary.headline } : rests ? atRest(members) : atWork(upgrade, members);
   const rest = { ...summary };
   if (called) delete rest.next;
-  if (impactOf(members) && !upgrade?.health) delete rest.clients; // the numbers count the same requests
   return html`<header class="headline">
     <div><h1 aria-live="polite">${title}</h1>${!summary && html`<p><${Prose} text=${more ?? ""} /></p>`}</div>
     <dl><${Numbers} seen=${seen} members=${members} calls=${calls} /></dl>
