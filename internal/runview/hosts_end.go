@@ -133,7 +133,7 @@ func failedHostText(r Run, n Node, all []string) string {
 	case n.Withdrawn:
 		return r.subject() + " has halted, because it was undone" + where
 	case givenUp(n):
-		return n.Name + " did not return from " + r.absence([]string{n.Name}) + ", so the run has failed"
+		return n.Name + " did not return from " + r.absence([]string{n.Name}) + " and was given up, so the run has failed"
 	case r.Hosts.Undo || !r.Hosts.Patch:
 		return r.subject() + " failed" + where
 	case undo == model.Undone:
@@ -208,7 +208,8 @@ func nextAfterFailure(r Run, failed []Node, choices []Choice) string {
 	case len(failed) == 1 && givenUp(failed[0]) && len(ill) == 0:
 		return failed[0].Name + " is back now, and healthy. The run goes on only if you resume it."
 	case len(failed) > 0 && len(ill) == 0:
-		return "Nothing is urgent: " + agree(names(failed), "needs", "need") + " no repair. The run goes on only if you resume it."
+		return "This failure is not urgent: " + agree(names(failed), "needs", "need") + " no repair. " +
+			"The run goes on only if you resume it."
 	}
 	return "Remove the cause, then resume the run; or stop it, and start one with other options."
 }

@@ -109,7 +109,8 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Next = cmp.Or(sentence(thenText(r.wait())), waitText(r.wait()))
 	case CauseFirstDown:
 		s.pauseBake(r, c, agree(c.Hosts, "does not answer", "do not answer"))
-		s.Next = "The bake goes on by itself once the host is back. Theseus calls you if it stays away."
+		s.Next = "The bake goes on by itself once the host is back. Check " + list(c.Hosts) + " unless this is planned: " +
+			"Theseus calls you only after the run's --deadline."
 	case CauseFirstIll:
 		s.pauseBake(r, c, agree(c.Hosts, "is", "are")+" not known to be well")
 		s.Next = "The bake goes on by itself once the cause below has ended."

@@ -57,11 +57,13 @@ func leftOutOf(r Run) (all []LeftOut) {
 	return all
 }
 
-// withheldSuspects returns the suspects of a failed host that are still withheld.
+// withheldSuspects returns the suspects of a failed host that are still withheld, with the other packages of their updates.
 func (r Run) withheldSuspects(n Node) (found []string) {
-	for _, one := range hostrun.Suspects(n.work()) {
-		if r.entryFor(n.work(), one.Name) != nil {
-			found = append(found, one.Name)
+	w := n.work()
+	sources := sourcesOf(w, packageNames(hostrun.Suspects(w)))
+	for _, name := range packageNames(slices.Concat(w.Packages, hostrun.Suspects(w))) {
+		if slices.Contains(sources, sourceOf(w, name)) && r.entryFor(w, name) != nil {
+			found = appendNew(found, name)
 		}
 	}
 	return found

@@ -96,7 +96,7 @@ func nextAfterFailedUpgrade(r Run, choices []Choice) string {
 	case len(ahead) > 0 && offers(choices, "rollback"):
 		return "Two versions run now. Roll the upgrade back, or remove the cause and try again."
 	case len(reverted) > 0 && len(ahead) == 0 && r.allHealthy():
-		return "Nothing is urgent: the old version runs. Stage a corrected package, or remove the cause and try again."
+		return "This failure is not urgent: the old version runs. Stage a corrected package, or remove the cause and try again."
 	}
 	return "Remove the cause, then try again."
 }
