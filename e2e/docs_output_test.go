@@ -12,7 +12,7 @@ var masks = []struct {
 	pattern *regexp.Regexp
 	with    string
 }{
-	{regexp.MustCompile(`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+)?Z?`), "TIME"},
+	{regexp.MustCompile(`(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+)?Z?`), "TIME"},
 	{regexp.MustCompile(`\b(sha256:)?[0-9a-f]{8,}\b`), "DIGEST"},
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ms|s|m|h))+\b`), "DURATION"},
 	{regexp.MustCompile(`\bn[1-6]\b`), "MEMBER"},           // the order of the turns depends on the leader
@@ -85,6 +85,18 @@ func TestDocs_MissingLines(t *testing.T) {
 	} {
 		if got := missingLines(shown, printed); len(got) != want {
 			t.Errorf("of %q, the lines %q are missing; want %d", shown, got, want)
+		}
+	}
+}
+
+// A page keeps the date on which it was written, and its commands run on other days.
+func TestDocs_DatesAreMasked(t *testing.T) {
+	for shown, printed := range map[string]string{
+		"2026-01-02T03:04:05Z n1: done": "2027-11-30T23:59:59.123Z n1: done",
+		"Until 2026-01-02 03:04:05 UTC": "Until 2027-11-30 23:59:59 UTC",
+	} {
+		if missing := missingLines(shown, printed); len(missing) > 0 {
+			t.Errorf("%q does not match %q", shown, printed)
 		}
 	}
 }
