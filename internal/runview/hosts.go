@@ -89,7 +89,7 @@ func plannedWork(w model.HostWork) string {
 func doneWork(r Run, w model.HostWork) string {
 	var parts []string
 	packages := packageNames(w.Packages)
-	updates := countBoth(sourcesOf(w, packages), packages) // the transcript counts packages
+	updates := countBoth(sourcesOf(w, packages), packages) // both numbers, to match the package count in the transcript
 	if len(w.Packages) > 0 && r.Hosts.Undo {
 		parts = append(parts, updates+" undone")
 	} else if len(w.Packages) > 0 {

@@ -24,7 +24,7 @@ type WaitingFor struct {
 // ForOperator reports whether the wait can end only through an operator's action.
 func (w *WaitingFor) ForOperator() bool { return !slices.Contains(w.Choices, "wait") }
 
-// Cause is a typed reason why a run does not go on.
+// Cause is a typed reason why a run does not go on, or needs a person after its end.
 type Cause struct {
 	Kind   CauseKind `json:"kind"`
 	Hosts  []string  `json:"hosts,omitempty"`  // the names of the hosts that it is about
@@ -49,7 +49,7 @@ const (
 	CauseMigration CauseKind = "migration" // it has failed
 	CauseWayBack   CauseKind = "way-back"  // Hosts have lost a way back that the plan showed; Detail is that of the first
 
-	CauseUnfinished CauseKind = "unfinished-migration" // the run's rollback has left it so
+	CauseUnfinished CauseKind = "unfinished-migration" // the run was rolled back after this migration had begun or was left out
 )
 
 // Health holds the hosts of one service by their last reports.

@@ -33,7 +33,7 @@ func causesOf(p ledger.Picture) []runview.Cause {
 	return slices.Concat(wayBackCauses(p), bakeCauses(p), holdCauses(p))
 }
 
-// unfinishedCauses returns the migrations of the run's package that are still unfinished.
+// unfinishedCauses returns the migrations of the run's package that are still unfinished, if an operator must act on them.
 func unfinishedCauses(p ledger.Picture) (all []runview.Cause) {
 	for _, o := range p.ServiceData.Owed {
 		if dataplan.Declares(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
