@@ -19,8 +19,9 @@ type AttemptOrder struct {
 	Migration string `json:"migration"`
 	Checked   bool   `json:"checked,omitempty"` // its check has just found work, and is not asked before run
 	Undo      bool   `json:"undo,omitempty"`
-	Backup    string `json:"backup,omitempty"` // for an undo, the name of a directory among the service's backups
-	Start     bool   `json:"start,omitempty"`  // start it, unless the host knows it already
+	Backup    string `json:"backup,omitempty"`  // for an undo, the name of a directory among the service's backups
+	BackUp    bool   `json:"back-up,omitempty"` // run the backup command first, if the migration has work to do
+	Start     bool   `json:"start,omitempty"`   // start it, unless the host knows it already
 	Stop      bool   `json:"stop,omitempty"`
 	After     int64  `json:"after,omitempty"` // the number of lines that the caller has had
 }

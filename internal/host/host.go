@@ -171,6 +171,16 @@ type Result struct {
 	Strands bool `json:"strands,omitempty"`
 	// Pending is set if the check of a migration has found work to do.
 	Pending bool `json:"pending,omitempty"`
+	// NoCheck is set with Pending if the migration has no check.
+	NoCheck bool `json:"no-check,omitempty"`
+	// Doubtful is set if the backup command would also have succeeded after a failure of one of its parts.
+	Doubtful bool `json:"doubtful,omitempty"`
+	// Stop identifies a time in which nothing of a held service has been started. It stays the same until something
+	// may have been: Started then says why, and the next stop gets another ID.
+	Stop    string `json:"stop,omitempty"`
+	Started string `json:"started,omitempty"`
+	// Findings are the obstacles to an outage.
+	Findings []model.Finding `json:"findings,omitempty"`
 }
 
 func (in *Inspection) Add(name string, severity model.Severity, what, remedy string) {

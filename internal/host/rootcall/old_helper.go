@@ -39,7 +39,7 @@ func (c Client) levelFor(q Request) int {
 	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
 	switch {
 	case q.Operation == OpAttempt, q.Operation == OpOutage:
-		return attemptsLevel
+		return wayBackLevel
 	case q.Order.UndoOf != "", len(q.Order.Packages) > 0, q.Operation == OpFreezeRound:
 		return withholdLevel
 	case q.Operation == OpShield, q.Operation == OpRestartPostponed:

@@ -30,7 +30,8 @@ const Protocol = 1
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
 // and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt, outage and own-test.
-const HelperLevel = attemptsLevel
+// Level 8 observes the stop of an outage, and runs a migration at the service's own paths. Migrations need it.
+const HelperLevel = wayBackLevel
 
 const (
 	systemLevel    = 2
@@ -39,6 +40,7 @@ const (
 	withholdLevel  = 5
 	clientsLevel   = 6
 	attemptsLevel  = 7
+	wayBackLevel   = 8
 )
 
 // Operation names a method of Host or System.
