@@ -3,7 +3,9 @@ package unit
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // DataHold keeps the units of one service from starting while its data may not fit their version. Release does not end
@@ -80,4 +82,12 @@ func (h DataHold) Unload(ctx context.Context, u Unit) error {
 		return err
 	}
 	return Reload(ctx)
+}
+
+// Units returns the units that have a hold.
+func (h DataHold) Units() (names []string) {
+	for _, file := range findHolds("*", h.owner()) {
+		names = append(names, strings.TrimSuffix(filepath.Base(filepath.Dir(file)), ".d"))
+	}
+	return names
 }

@@ -21,7 +21,12 @@ import (
 // OutageStep does the steps of host.Outages, apart from the check. It is not interrupted when ctx ends.
 func OutageStep(ctx context.Context, l records.Local, name, image string, step host.OutageStep) (host.Result, error) {
 	s := l.Service(name)
-	if step == host.StepTry {
+	switch step {
+	case host.StepSurvey:
+		return host.Result{}, nil
+	case host.StepLook:
+		return look(ctx, s)
+	case host.StepTry:
 		return try(ctx, l, name, image)
 	}
 	_, v, unlock, err := awaitSwitch(ctx, s)
@@ -37,11 +42,7 @@ func OutageStep(ctx context.Context, l records.Local, name, image string, step h
 	case host.StepHold:
 		return host.Result{Failure: host.ErrorText(hold(ctx, s, &v, image, false))}, nil
 	case host.StepStop, host.StepRecall:
-		back := step == host.StepRecall
-		if err := hold(ctx, s, &v, image, back); err != nil {
-			return host.Result{Failure: err.Error()}, nil
-		}
-		return stop(ctx, l, s, v, back)
+		return stopHeld(ctx, l, s, v, image, step == host.StepRecall)
 	case host.StepStart:
 		return start(ctx, l, s, v, image)
 	}
@@ -141,6 +142,7 @@ func release(ctx context.Context, l records.Local, s records.Service, v records.
 	}
 	v.Began, v.Boot = time.Now(), records.BootID()
 	v.Stopped = false
+	v.Stop = nil
 	v.Failure, v.Killed = "", ""
 	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
 		return w, nil, fmt.Errorf("record the start of %s: %w", s.Name, err)

@@ -82,6 +82,14 @@ type State struct {
 	Stopped    bool             `json:"stopped,omitempty"` // stopped by System.Stop, and not started since
 	// Origin is the image that ran before the last outage. An undo may lead back to it even after a corrected package.
 	Origin string `json:"origin,omitempty"`
+	Stop   *Stop  `json:"stop,omitempty"` // of an outage, until Theseus starts the service
+}
+
+// Stop is a stop of an outage that has left no process.
+type Stop struct {
+	ID   string `json:"id"` // see host.Result.Stop
+	Boot string `json:"boot"`
+	unit.Standstill
 }
 
 // Intent is a switch that has begun.
