@@ -79,7 +79,7 @@ func TestProbe_Deadline(t *testing.T) {
 func TestRun_EmptyBackup(t *testing.T) {
 	for command, fails := range map[string]bool{`: >"$THESEUS_BACKUP/dump"`: true, `: "$THESEUS_BACKUP_DIR"`: true, "true": false} {
 		f, image := adopted(t, "backup", command)
-		if r := Must(f.Host.Run(t.Context(), "app", image, "backup")); !r.Empty || strings.Contains(r.Failure, "wrote no data") != fails {
+		if r := Must(f.Host.Run(t.Context(), "app", image, "backup")); r.Empty == fails || strings.Contains(r.Failure, "wrote no data") != fails {
 			t.Errorf("%s: got %+v", command, r)
 		}
 	}

@@ -6,9 +6,12 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/service/attempt"
+	"github.com/theseusd/theseus/internal/service/backups"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/instance"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -20,6 +23,10 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	a.Level = HelperLevel
 	whole := patch.Local{Local: local}
 	whole.RelieveDisk()
+	for _, name := range q.Services {
+		// The request may need the space. A backup that stays is tried again by the next one, and listed as partial.
+		_ = backups.Sweep(ctx, local.Service(name))
+	}
 	offer := deploy.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: open}
 	switch q.Operation {
 	case OpStatus:
@@ -81,13 +88,20 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	case OpLog:
 		a.Log, err = instance.Log(ctx, local, q.Services[0])
 	case OpRun:
-		a.Result, err = instance.Run(ctx, local, q.Services[0], q.Image, q.Command)
+		if q.Command == manifest.Backup {
+			a.Result, err = backups.Make(ctx, local, q.Services[0], q.Image, model.BackupForUpgrade)
+		} else {
+			a.Result, err = instance.Run(ctx, local, q.Services[0], q.Image, q.Command)
+		}
 	case OpAttempt:
 		a.Attempt, err = attempt.Advance(ctx, local, q.Services[0], q.Image, q.Attempt)
 	case OpOutage:
-		if q.Outage.Step == host.StepCheck {
+		switch q.Outage.Step {
+		case host.StepCheck:
 			a.Result, err = attempt.Check(ctx, local, q.Services[0], q.Image, q.Outage.Migration)
-		} else {
+		case host.StepBackUp:
+			a.Result, err = backups.Make(ctx, local, q.Services[0], q.Image, q.Outage.Reason)
+		default:
 			a.Result, err = deploy.OutageStep(ctx, local, q.Services[0], q.Image, q.Outage.Step)
 		}
 	case OpSwitch:

@@ -144,18 +144,6 @@ func (p place) migration(o order) (manifest.Migration, records.Tree, error) {
 	return m, t, nil
 }
 
-// backupDir returns the directory of the backup that an order names.
-func (p place) backupDir(o order) (string, error) {
-	if !records.ValidName.MatchString(o.Backup) {
-		return "", fmt.Errorf("%.64q is not the name of a backup", o.Backup)
-	}
-	dir := p.Backups() + "/" + o.Backup
-	if _, err := os.Lstat(dir); err != nil {
-		return "", fmt.Errorf("the backup is missing: %w", err)
-	}
-	return dir, nil
-}
-
 // observe returns the state of the recorded attempt. alive was read first, so a dead supervisor's files are final.
 func (p place) observe(last order, o host.AttemptOrder, alive bool) (host.AttemptState, error) {
 	if alive && o.Stop {

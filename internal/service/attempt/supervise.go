@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/service/backups"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -105,7 +106,7 @@ func (p place) commands(ctx context.Context, o order) (commands, error) {
 	}
 	c := commands{Migration: m, env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}, checkLimit: tree.Manifest.Timeout}
 	if o.Backup != "" {
-		dir, err := p.backupDir(o)
+		dir, err := backups.ForUndo(p.Service, o.Backup)
 		if err != nil {
 			return c, err
 		}

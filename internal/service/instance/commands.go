@@ -5,20 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
-	"github.com/theseusd/theseus/internal/service/tree"
 )
 
 // Runner runs the commands of one service.
@@ -66,6 +61,9 @@ func (r Runner) Run(ctx context.Context, m manifest.Service, c manifest.Command,
 	return RunCommand(ctx, m, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: limit})
 }
 
+// Own gives a file that this process has created to the user of the commands.
+func (r Runner) Own(path string) error { return r.user.Own(path) }
+
 // runningVersion returns the first line that running-version prints.
 func (r Runner) runningVersion(ctx context.Context, m manifest.Service) (version string, err error) {
 	o := r.Run(ctx, m, manifest.RunningVersion)
@@ -81,8 +79,8 @@ func (r Runner) runningVersion(ctx context.Context, m manifest.Service) (version
 
 func IsVersion(text string) bool { return manifest.SameVersion(text, text) }
 
-// runnable are the commands that Run accepts. The others belong to a probe or a switch.
-var runnable = []manifest.Command{manifest.Check, manifest.Backup, manifest.SafeToStop, manifest.Drain, manifest.Undrain, manifest.HandOver,
+// runnable are the commands that Run accepts. The others belong to a probe, a switch or package backups.
+var runnable = []manifest.Command{manifest.Check, manifest.SafeToStop, manifest.Drain, manifest.Undrain, manifest.HandOver,
 	manifest.AfterStart, manifest.Prepare, manifest.Unprepare, manifest.Finalize, manifest.Rank}
 
 // Run implements host.Host.
@@ -114,23 +112,12 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 		if recipes.DrainsAtStop(t.Manifest) {
 			env = append(env, recipes.StopLaterKey+"=yes")
 		}
-	case manifest.Backup:
-		if result.Backup, err = newBackupDir(s, r.user); err != nil {
-			return host.Result{}, fmt.Errorf("create a directory for the backup of %s: %w", name, err)
-		}
-		env = []string{"THESEUS_BACKUP=" + result.Backup}
 	}
 	o := r.Run(ctx, t.Manifest, c, env...)
 	if result.Failure = o.Failure; c == manifest.Rank && o.Failure == "" {
 		result.Rank, result.Failure = r.parseRank(o.Stdout)
 	}
 	result.Strands = o.Code == recipes.ExitStrands && recipes.OnlyCalls(t.Manifest, c)
-	if c == manifest.Backup && result.Failure == "" {
-		err = tree.Sync(result.Backup)
-		if result.Empty = !hasData(result.Backup); result.Empty && strings.Contains(t.Manifest.Commands[c], "THESEUS_BACKUP") {
-			result.Failure = "backup succeeded, but wrote no data to $THESEUS_BACKUP (" + result.Backup + ")"
-		}
-	}
 	if result.Failure != "" && errors.Is(ctx.Err(), context.Canceled) {
 		err = ctx.Err()
 	}
@@ -143,27 +130,4 @@ func (r Runner) parseRank(output string) (rank int, failure string) {
 		return 0, fmt.Sprintf("rank printed %.60q, which is not an integer: correct the manifest", strings.TrimSpace(r.mask(output)))
 	}
 	return rank, ""
-}
-
-// hasData reports whether a directory holds anything but directories and empty files.
-func hasData(dir string) (found bool) {
-	filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
-			info, err := d.Info()
-			found = found || err == nil && info.Size() > 0
-		}
-		return nil
-	})
-	return found
-}
-
-func newBackupDir(s records.Service, owner shell.User) (string, error) {
-	if err := tree.MakeDirs(s.Backups()); err != nil {
-		return "", err
-	}
-	dir, err := os.MkdirTemp(s.Backups(), time.Now().UTC().Format("20060102T150405Z-"))
-	if err != nil {
-		return "", err
-	}
-	return dir, owner.Own(dir)
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -15,16 +14,13 @@ import (
 	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 )
 
-func TestRun_BackupOrCancellation(t *testing.T) {
+func TestRun_Canceled(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		FakeAdoption(h)
-		fakehost.Equal(h, Must(Run(h.Context(), WholeHost, "app", NewImage, manifest.Backup)), host.Result{})
-		EditJSON(h, NewTree+".json", func(t *records.Tree) { t.Manifest.Commands[manifest.Backup] = "cd $THESEUS_BACKUP && echo >a && : >b" })
-		got := Must(Run(h.Context(), WholeHost, "app", NewImage, manifest.Backup))
-		fakehost.Equal(h, got, host.Result{Backup: got.Backup})
+		EditJSON(h, NewTree+".json", func(t *records.Tree) { t.Manifest.Commands[manifest.Prepare] = "true" })
 		ctx, cancel := context.WithCancel(h.Context())
 		cancel()
-		_, err := Run(ctx, WholeHost, "app", NewImage, manifest.Backup)
+		_, err := Run(ctx, WholeHost, "app", NewImage, manifest.Prepare)
 		h.Fails(err, "canceled")
 	})
 }

@@ -2,16 +2,11 @@ package services
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/backups"
 	"github.com/theseusd/theseus/internal/service/records"
-	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
@@ -47,7 +42,7 @@ func measure(s records.Service, q needsQuestion) (answer needsAnswer) {
 	if q.Disk > 0 {
 		answer.Findings = append(answer.Findings, here.Room(uint64(q.Disk))...)
 	}
-	last, err := lastBackup(s.Backups(), q.Backups)
+	last, err := backups.Newest(s, q.Backups)
 	if err != nil {
 		answer.Findings = append(answer.Findings, model.Finding{Name: preflight.Backup, Severity: model.Advice,
 			What:   fmt.Sprintf("the backups of %s cannot be listed: %v", s.Name, err),
@@ -55,31 +50,4 @@ func measure(s records.Service, q needsQuestion) (answer needsAnswer) {
 	}
 	answer.LastBackup = last
 	return answer
-}
-
-// madeForCommand matches the name of a directory that Theseus has made for the backup command.
-var madeForCommand = lazyregexp.New(`^\d{8}T\d{6}Z-\d+$`)
-
-// lastBackup returns when the newest backup in dir was written, or the zero time. The directory of a failed backup
-// command stays there, so such directories count only if succeeded has them. Any other entry is an operator's.
-func lastBackup(dir string, succeeded []string) (last time.Time, err error) {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return last, nil
-	}
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		if madeForCommand.MatchString(e.Name()) && !slices.Contains(succeeded, path) {
-			continue
-		}
-		info, err := os.Stat(path)
-		if err != nil {
-			continue // a dangling link, or deleted since the listing
-		}
-		empty := !info.IsDir() && info.Size() == 0
-		if !empty && info.ModTime().After(last) {
-			last = info.ModTime()
-		}
-	}
-	return last, err
 }

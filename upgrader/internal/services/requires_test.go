@@ -1,11 +1,8 @@
 package services
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -36,30 +33,4 @@ func TestCompanionFindings(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
-}
-
-func TestLastBackup(t *testing.T) {
-	dir, now := t.TempDir(), time.Now().Truncate(time.Second)
-	const good, failed = "20270101T000000Z-1", "20270102T000000Z-2"
-	put := func(name, text string, age time.Duration) {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Chtimes(path, now, now.Add(-age)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want := func(age time.Duration) {
-		t.Helper()
-		if last, err := lastBackup(dir, []string{filepath.Join(dir, good)}); err != nil || now.Sub(last) != age {
-			t.Errorf("the last backup is %v old (%v), want %v", now.Sub(last), err, age)
-		}
-	}
-	put(good, "data", 3*time.Hour)
-	put(failed, "half", time.Minute)
-	put("empty.dump", "", time.Minute)
-	want(3 * time.Hour)
-	put("nightly.dump", "data", time.Hour)
-	want(time.Hour)
 }

@@ -1,0 +1,108 @@
+package backups
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
+	"github.com/theseusd/theseus/model"
+)
+
+const dump = `cd "$THESEUS_BACKUP" && echo data >dump && : >empty`
+
+func setCommand(h *fakehost.Host, command string) {
+	EditJSON(h, NewTree+".json", func(t *records.Tree) { t.Manifest.Commands[manifest.Backup] = command })
+}
+
+func backUp(h *fakehost.Host, reason model.BackupReason) host.Result {
+	return Must(Make(h.Context(), WholeHost, "app", NewImage, reason))
+}
+
+// left returns the names in the directory of the backups, without the lock.
+func left() (names []string) {
+	for _, e := range Must(os.ReadDir(FakeApp.Backups())) {
+		if e.Name() != lockFile {
+			names = append(names, e.Name())
+		}
+	}
+	return names
+}
+
+func TestMake_Record(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		fakehost.Equal(h, backUp(h, model.BackupForOutage), host.Result{})
+		setCommand(h, dump)
+		got := backUp(h, model.BackupForOutage)
+		name := filepath.Base(got.Backup)
+		fakehost.Equal(h, got, host.Result{Backup: got.Backup})
+		fakehost.Equal(h, left(), []string{"." + name + ".json", name})
+		r := Must(disk.ReadJSON[Record](store{FakeApp}.record(name)))
+		fakehost.Equal(h, r, Record{Reason: model.BackupForOutage, Time: r.Time, Size: 5,
+			Version: Must(FakeApp.ReadCurrent()).Manifest.Version, Target: Must(FakeApp.Tree(NewImage)).Manifest.Version})
+		fakehost.Equal(h, Must(ForUndo(FakeApp, name)), got.Backup)
+
+		_, err := Make(h.Context(), WholeHost, "app", NewImage, "")
+		h.Fails(err, "not a reason")
+	})
+}
+
+func TestMake_FailureLeavesNothing(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		for command, want := range map[string]string{
+			dump + " && exit 3":         "exit status 3",
+			`: >"$THESEUS_BACKUP/dump"`: "wrote no data",
+		} {
+			setCommand(h, command)
+			got := backUp(h, model.BackupForUpgrade)
+			fakehost.Equal(h, got, host.Result{Failure: got.Failure})
+			fakehost.Equal(h, strings.Contains(got.Failure, want), true)
+			fakehost.Equal(h, left(), nil)
+		}
+		ctx, cancel := context.WithCancel(h.Context())
+		cancel()
+		_, err := Make(ctx, WholeHost, "app", NewImage, model.BackupForUpgrade)
+		h.Fails(err, "canceled")
+		fakehost.Equal(h, left(), nil)
+	})
+}
+
+func TestSweep_AfterCrash(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		const cut, earlier = "20270101T000000Z-2", "20260101T000000Z-1"
+		s := store{FakeApp}
+		h.Files(s.partial(cut), s.dir(cut)+"/dump=half", s.dir(earlier)+"/dump=whole")
+		_, err := ForUndo(FakeApp, cut)
+		h.Fails(err, "incomplete")
+
+		unlock := Must(s.lock(h.Context(), 0))
+		fakehost.Equal(h, Sweep(h.Context(), FakeApp), nil)
+		fakehost.Equal(h, len(left()), 3)
+		unlock()
+		fakehost.Equal(h, Sweep(h.Context(), FakeApp), nil)
+		fakehost.Equal(h, left(), []string{earlier})
+	})
+}
+
+func TestRollbackCopy_ServesNothing(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		setCommand(h, dump)
+		copied := backUp(h, model.BackupForRollback).Backup
+		_, err := ForUndo(FakeApp, filepath.Base(copied))
+		h.Fails(err, "a rollback's copy")
+		fakehost.Equal(h, Must(Newest(FakeApp, []string{copied})).IsZero(), true)
+
+		backUp(h, model.BackupForContract)
+		fakehost.Equal(h, Must(Newest(FakeApp, nil)).IsZero(), false)
+	})
+}
