@@ -3,6 +3,7 @@ package host_test
 import (
 	"context"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,7 @@ func TestRun(t *testing.T) {
 	if got, want := run(manifest.Check).Failure, "check failed (exit status 1): here *** n1 app 1.1.0 1.1.0"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := run(manifest.Drain); got != (host.Result{}) {
+	if got := run(manifest.Drain); !reflect.DeepEqual(got, host.Result{}) {
 		t.Errorf("a missing command: %+v", got)
 	}
 	first, second := run(manifest.Backup), run(manifest.Backup)
@@ -92,7 +93,7 @@ func TestRun_RankMustPrintInteger(t *testing.T) {
 		"true":        {Failure: `rank printed "", which is not an integer: correct the manifest`},
 	} {
 		f, image := adopted(t, "rank", command)
-		if got := Must(f.Host.Run(t.Context(), "app", image, manifest.Rank)); got != want {
+		if got := Must(f.Host.Run(t.Context(), "app", image, manifest.Rank)); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", command, got, want)
 		}
 	}
