@@ -21,8 +21,8 @@ func TestMigrate_Outcomes(t *testing.T) {
 	}{
 		"no check":        {manifest.Migration{Run: "true"}, "run done"},
 		"nothing to do":   {manifest.Migration{Run: "true", Check: "true"}, "check skipped"},
-		"work to do":      {manifest.Migration{Run: `touch "$DIR/done"`, Check: done}, "check run check done"},
-		"work is left":    {manifest.Migration{Run: "true", Check: done}, "check run check retry"},
+		"work to do":      {manifest.Migration{Run: `touch "$DIR/done"`, Check: done}, "check check run check done"},
+		"work is left":    {manifest.Migration{Run: "true", Check: done}, "check check run check check retry"},
 		"an error":        {manifest.Migration{Run: "exit 3"}, "run retry"},
 		"no such check":   {manifest.Migration{Run: "true", Check: `"$DIR/none"`}, "check unchanged"},
 		"a signal":        {manifest.Migration{Run: "kill -9 $$"}, "run halt"},
@@ -31,7 +31,8 @@ func TestMigrate_Outcomes(t *testing.T) {
 	} {
 		var got []string
 		env := shell.Env{"DIR=" + t.TempDir()}
-		end := migrate(c.m, 5*time.Minute, func(name, line string, limit time.Duration) shell.Outcome {
+		m := migration{Migration: c.m, checkLimit: 5 * time.Minute}
+		end := m.migrate(func(name, line string, limit time.Duration) shell.Outcome {
 			got = append(got, name)
 			return shell.Run(t.Context(), shell.Command{Name: name, Line: line, Timeout: limit, Env: env})
 		})
@@ -50,6 +51,36 @@ func TestMigrate_Outcomes(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q (%+v), want %s", name, got, failure, c.want)
+		}
+	}
+}
+
+func TestMigrate_LostConnection(t *testing.T) {
+	for _, c := range []struct {
+		exits           []int // of the commands, in their order
+		want            string
+		skipped, notRun bool
+		fails           bool
+	}{
+		{exits: []int{1, 0, 0}, want: "check own check", skipped: true},
+		{exits: []int{1, 1}, want: "check own", notRun: true, fails: true},
+		{exits: []int{1, 0, 127}, want: "check own check", notRun: true, fails: true},
+		{exits: []int{1, 0, 1, 0, 0}, want: "check own check run check"},
+		{exits: []int{1, 0, 1, 0, 1, 0, 0}, want: "check own check run check own check"},
+		{exits: []int{1, 0, 1, 0, 1, 1}, want: "check own check run check own", fails: true},
+	} {
+		var got []string
+		m := migration{Migration: manifest.Migration{Run: "run", Check: "check"}, ownCheck: "own"}
+		end := m.migrate(func(name, line string, _ time.Duration) shell.Outcome {
+			exit := fmt.Sprint("exit ", c.exits[len(got)])
+			got = append(got, line)
+			return shell.Run(t.Context(), shell.Command{Name: name, Line: exit, Timeout: 5 * time.Minute})
+		})
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%v: ran %q, want %s", c.exits, got, c.want)
+		}
+		if end.Skipped != c.skipped || end.NotRun != c.notRun || (end.Failure != nil) != c.fails {
+			t.Errorf("%v: the attempt ends with %+v", c.exits, end)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package attempt
 
 import (
 	"context"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/shell"
@@ -19,11 +20,42 @@ func Check(ctx context.Context, l records.Local, service, image, migration strin
 		return host.Result{Failure: err.Error()}, nil
 	}
 	if c.Check == "" {
-		return host.Result{Pending: true}, nil
+		return host.Result{Pending: true, NoCheck: true}, nil
 	}
-	o := c.stream.Run(ctx, shell.Command{Name: "check", Line: c.Check, Timeout: c.checkLimit, Env: c.env})
-	if !answered(o) {
-		return host.Result{Failure: o.Failure}, ctx.Err()
+	a := c.ask(func(name, line string, limit time.Duration) shell.Outcome {
+		return c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Env: c.env})
+	})
+	if a.failure == "" || a.pending {
+		return host.Result{Pending: a.pending}, nil
 	}
-	return host.Result{Pending: o.Failure != ""}, nil
+	return host.Result{Failure: a.failure}, ctx.Err()
 }
+
+// answer is the result of asking the data whether a migration has work to do.
+type answer struct {
+	failure string // "" if nothing is left to do
+	pending bool   // the failure means work; otherwise the data has given no answer
+	exited  bool   // the last command has ended with an exit code of its own, so another attempt may follow
+}
+
+// ask runs a migration's check. Most tools exit with 1 both for pending work and for a lost connection, and a needless
+// run can migrate backwards. So a failure means work only if the manifest's own check then passes, and it fails again.
+func (m migration) ask(do execute) answer {
+	first := do("check", m.Check, m.checkLimit)
+	if first.Failure == "" || !answered(first) {
+		return answer{failure: first.Failure}
+	}
+	if m.ownCheck != "" {
+		own := do("the manifest's check", m.ownCheck, m.checkLimit)
+		if own.Failure != "" {
+			return answer{failure: own.Failure, exited: answered(own)}
+		}
+	}
+	second := do("check", m.Check, m.checkLimit)
+	if second.Failure == "" || !answered(second) {
+		return answer{failure: second.Failure}
+	}
+	return answer{failure: second.Failure, pending: true, exited: true}
+}
+
+func answered(o shell.Outcome) bool { return !o.NoAnswer && !o.CutOff }

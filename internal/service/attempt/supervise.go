@@ -1,7 +1,6 @@
 package attempt
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,7 +18,6 @@ import (
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
-	"github.com/theseusd/theseus/model"
 )
 
 // tendEvery is how often the supervisor publishes its state, and looks for a request to stop.
@@ -68,13 +66,13 @@ func (p place) supervise(ctx context.Context, o order) (host.AttemptState, error
 	ctx, cancel := context.WithCancel(ctx)
 	var tending sync.WaitGroup
 	tending.Go(func() { p.tend(ctx, out, cancel) })
-	work := migrate
+	work := c.migrate
 	if o.Undo {
-		work = undo
+		work = c.undo
 	} else if o.Checked {
-		work = run
+		work = c.run
 	}
-	end := work(c.Migration, c.checkLimit, func(name, line string, limit time.Duration) shell.Outcome {
+	end := work(func(name, line string, limit time.Duration) shell.Outcome {
 		from := out.lineCount()
 		o := c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Output: out, Env: c.env})
 		out.endLine()
@@ -93,10 +91,9 @@ func (p place) supervise(ctx context.Context, o order) (host.AttemptState, error
 
 // commands is a migration with the environment of its commands.
 type commands struct {
-	manifest.Migration
-	stream     instance.Stream
-	env        shell.Env
-	checkLimit time.Duration
+	migration
+	stream instance.Stream
+	env    shell.Env
 }
 
 func (p place) commands(ctx context.Context, o order) (commands, error) {
@@ -104,7 +101,8 @@ func (p place) commands(ctx context.Context, o order) (commands, error) {
 	if err != nil {
 		return commands{}, err
 	}
-	c := commands{Migration: m, env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}, checkLimit: tree.Manifest.Timeout}
+	c := commands{env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}}
+	c.migration = migration{Migration: m, ownCheck: tree.Manifest.Commands[manifest.Check], checkLimit: tree.Manifest.Timeout}
 	if o.Backup != "" {
 		dir, err := backups.ForUndo(p.Service, o.Backup)
 		if err != nil {
@@ -151,53 +149,3 @@ func (p place) publish(s host.AttemptState) error {
 	}
 	return os.Rename(next, p.file(stateFile))
 }
-
-// execute runs one command of a migration.
-type execute func(name, line string, limit time.Duration) shell.Outcome
-
-// migrate runs a migration between its two checks, and returns its end. checkLimit limits each check.
-func migrate(m manifest.Migration, checkLimit time.Duration, do execute) host.AttemptState {
-	if m.Check != "" {
-		before := do("check", m.Check, checkLimit)
-		if before.Failure == "" {
-			return host.AttemptState{Skipped: true}
-		}
-		if !answered(before) {
-			end := failed("it was not run, because "+before.Failure, false)
-			end.NotRun = true
-			return end
-		}
-	}
-	return run(m, checkLimit, do)
-}
-
-// run is migrate without the first check.
-func run(m manifest.Migration, checkLimit time.Duration, do execute) host.AttemptState {
-	ran := do("run", m.Run, cmp.Or(m.Deadline, model.DefaultMigrationDeadline))
-	if ran.Failure != "" {
-		return failed(ran.Failure, !ran.CutOff)
-	}
-	if m.Check == "" {
-		return host.AttemptState{}
-	}
-	after := do("check", m.Check, checkLimit)
-	if after.Failure != "" {
-		return failed("run succeeded, but then "+after.Failure, answered(after))
-	}
-	return host.AttemptState{}
-}
-
-// undo is like migrate for the undo command. The check cannot tell the old form of the data from a half-converted one.
-func undo(m manifest.Migration, _ time.Duration, do execute) host.AttemptState {
-	ran := do("undo", m.Undo, cmp.Or(m.Deadline, model.DefaultMigrationDeadline))
-	if ran.Failure != "" {
-		return failed(ran.Failure, !ran.CutOff)
-	}
-	return host.AttemptState{}
-}
-
-func failed(reason string, retry bool) host.AttemptState {
-	return host.AttemptState{Failure: &model.AttemptFailure{Reason: reason, Retry: retry}}
-}
-
-func answered(o shell.Outcome) bool { return !o.NoAnswer && !o.CutOff }
