@@ -181,7 +181,7 @@ func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 		file := h.Root() + "/etc/theseus/services/kv.env"
 		check(t, os.WriteFile(file, append(must[[]byte](t)(os.ReadFile(file)), env...), 0o600))
 	}
-	command := fmt.Sprintf(`backup: echo service-output $DB_PASSWORD $DB_URL $(printf %%s $DB_PASSWORD | base64) kv --password %s requirepass %s; exit 1`,
+	command := fmt.Sprintf(`backup: echo service-output $DB_PASSWORD $DB_URL $(bash -o pipefail -c 'printf %%s $DB_PASSWORD | base64') kv --password %s requirepass %s; exit 1`,
 		secrets.secret("service's command line"), secrets.secret("service's settings"))
 	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "", command)))
 	check(t, c.Run(ctx, m, noProbation))

@@ -9,6 +9,7 @@ const nginxMigration = `unit-environment: true
 migrations:
   - name: fill
     phase: migrate
+    check: none
     run: |
       echo began >>/run/journal; echo "password $DB_PASSWORD $UNIT_TOKEN"; setsid sleep 7777 &
       until [ -e /run/go ]; do sleep 0.01; done

@@ -30,6 +30,7 @@ func (d sharedData) migrations() string {
 	return fmt.Sprintf(`migrations:
   - name: add
     phase: expand
+    check: none
     run: echo add $(cat "$THESEUS_NEW/opt/kv/release" "$THESEUS_ROOT/opt/kv/release") >>%[1]s/journal
   - name: fill
     phase: migrate
@@ -39,7 +40,7 @@ func (d sharedData) migrations() string {
       echo $THESEUS_MEMBER >%[1]s/host; echo progress 1 4
       while [ -d %[1]s ] && [ ! -e %[1]s/go ]; do sleep 0.1; done
       echo the last rows >&2; touch %[1]s/filled
-  - {name: drop, phase: contract, run: echo drop >>%[1]s/journal}`, d.dir)
+  - {name: drop, phase: contract, check: none, run: echo drop >>%[1]s/journal}`, d.dir)
 }
 
 func (d sharedData) read(name string) string {

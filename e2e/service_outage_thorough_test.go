@@ -58,6 +58,8 @@ func TestOutage_Start(t *testing.T) {
 			migrations += strings.ReplaceAll(item, "NAME", name)
 			if name == "skipped" {
 				migrations += ", check: exit 0"
+			} else {
+				migrations += ", check: none"
 			}
 			migrations += "}"
 		}

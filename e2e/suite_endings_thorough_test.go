@@ -151,6 +151,7 @@ func TestEndings_Demo(t *testing.T) {
 	const migration = `migrations:
   - name: fill-prices
     phase: migrate
+    check: none
     run: |
       printf 'Traceback (most recent call last):\n  File "fill.py", line 31, in <module>\n    cursor.execute(FILL)\n' >&2
       echo 'IntegrityError: null value in column "price" violates not-null constraint' >&2; exit 1`

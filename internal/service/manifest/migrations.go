@@ -105,7 +105,8 @@ var ownVariable = lazyregexp.New(`\$\{?(THESEUS_\w+)`)
 
 // checkVariables refuses a mistyped variable. It would be empty, so $THESEUS_NEW/opt/app would name the old version.
 func (c MigrationCommand) checkVariables() error {
-	known := []string{"THESEUS_NEW", "THESEUS_VERSION", "THESEUS_SERVICE", "THESEUS_MEMBER", "THESEUS_ROOT"}
+	known := []string{"THESEUS_NEW", "THESEUS_OLD", "THESEUS_VERSION", "THESEUS_SERVICE", "THESEUS_MEMBER",
+		"THESEUS_ROOT"}
 	if c.Field == "undo" {
 		known = append(known, "THESEUS_BACKUP")
 	}
@@ -187,6 +188,9 @@ func (p *parser) migration(item field, services []Service) (m Migration, command
 		return m, nil, err
 	}
 	for _, f := range fields {
+		if p.waivesCheck(f) {
+			continue
+		}
 		if err := m.set(f); err != nil {
 			return m, nil, err
 		}
@@ -216,7 +220,16 @@ func (p *parser) migration(item field, services []Service) (m Migration, command
 			return m, nil, err
 		}
 	}
+	if !p.packed && m.Check == "" && !slices.ContainsFunc(fields, p.waivesCheck) {
+		return m, nil, field{name: "check", line: item.line}.errorf("it is missing, so %s would run in every upgrade: "+
+			"give a command that exits with 0 if nothing is left to do, or write `check: none`", m.Name)
+	}
 	return m, commands, nil
+}
+
+// waivesCheck reports whether a field is `check: none`. A packed manifest leaves the field out instead.
+func (p *parser) waivesCheck(f field) bool {
+	return !p.packed && f.name == "check" && strings.TrimSpace(f.value.Value) == "none"
 }
 
 // checkOffline refuses a field whose use of the phase offline does not fit the rest of the manifest.
@@ -253,7 +266,7 @@ func (p *parser) checkMigrationCommand(c MigrationCommand, owner Service) error 
 	if p.check == nil {
 		return nil
 	}
-	if err := p.check(c.Text); err != nil {
+	if err := p.check(c.Field, c.Text); err != nil {
 		return c.Errorf(err.Error())
 	}
 	return nil

@@ -20,9 +20,9 @@ migrations:
 `
 
 func TestMigrations_OrderOwnerAndPackedForm(t *testing.T) {
-	s, err := ParseSource([]byte(twoServices+`  - {name: drop, phase: contract, run: psql -c x}
-  - {name: fill, phase: migrate, run: /opt/shop/manage fill, deadline: 96h}
-  - {name: own, phase: offline, undo: /opt/shop/restore}
+	s, err := ParseSource([]byte(twoServices+`  - {name: drop, phase: contract, run: psql -c x, check: none}
+  - {name: fill, phase: migrate, run: /opt/shop/manage fill, deadline: 96h, check: none}
+  - {name: own, phase: offline, undo: /opt/shop/restore, check: none}
   - {name: add, phase: expand, run: "\"$THESEUS_NEW/opt/shop/manage\" migrate", check: /opt/worker/done}
 `), "")
 	if err != nil {
@@ -48,21 +48,23 @@ func TestMigrations_OrderOwnerAndPackedForm(t *testing.T) {
 }
 
 func TestMigrations_Refusals(t *testing.T) {
-	const good = "  - {name: a, phase: expand, run: x}\n"
+	const good = "  - {name: a, phase: expand, run: x, check: y}\n"
 	for item, want := range map[string]string{
 		"{name: b, phase: later, run: x}":                        `line 10, field "phase": "later" is not a phase`,
 		"{name: b, phase: task, run: x}":                         `line 10, field "phase": "task" is not a phase`,
 		"{name: b, phase: offline, undo: cat $THESEUS_BACKUP/x}": `line 10, field "undo": it names $THESEUS_BACKUP, but worker has no`,
 		"{name: b, phase: offline, undo: $THESEUS_NEW/bin/x}":    `line 10, field "undo": /bin/x is not among the files`,
 		"{name: b, phase: migrate, run: x, undo: y}":             `line 10, field "undo": only the phase offline has undo`,
-		"{name: a, phase: migrate, run: x}":                      `line 10, field "name": two migrations are called a`,
+		"{name: a, phase: migrate, run: x, check: y}":            `line 10, field "name": two migrations are called a`,
 		"{name: verify, phase: migrate, run: x}":                 `line 10, field "name": verify is the name of a job`,
 		"{name: ../b, phase: migrate, run: x}":                   `line 10, field "name": "../b" is not`,
 		"{name: b, phase: migrate}":                              `line 10, field "run": it is missing`,
 		"{name: b, phase: migrate, run: x, deadline: -1s}":       `line 10, field "deadline": "-1s" is not a duration`,
 		"{name: b, phase: migrate, run: x, stall: 1m}":           `line 10, field "stall": a migration has no such field`,
 		"{name: b, phase: migrate, run: $THESEUS_NEW/bin/x}":     `line 10, field "run": /bin/x is not among the files`,
-		"b": `line 10, field "migrations": expected the fields of a migration`,
+		"{name: b, phase: migrate, run: x}":                      `line 10, field "check": it is missing, so b would run in every`,
+		"{name: b, phase: offline}":                              `line 10, field "check": it is missing`,
+		"b":                                                      `line 10, field "migrations": expected the fields of a migration`,
 	} {
 		_, err := ParseSource([]byte(twoServices+good+"  - "+item), "")
 		if err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -41,8 +41,11 @@ func ParseSource(text []byte, version string) (Source, error) {
 	return ParseChecked(text, version, nil)
 }
 
+// CommandCheck returns an error for a command that a manifest must not have in the named field.
+type CommandCheck func(field, command string) error
+
 // ParseChecked is ParseSource with an additional check of each command.
-func ParseChecked(text []byte, version string, check func(command string) error) (Source, error) {
+func ParseChecked(text []byte, version string, check CommandCheck) (Source, error) {
 	return (&parser{check: check}).parse(text, version)
 }
 
@@ -55,8 +58,8 @@ func IsService(text []byte) bool {
 // parser reads either form of a manifest. The packed form has paths and platform in place of files.
 type parser struct {
 	packed     bool
-	registered bool                       // the service has no files, and may have the needs field
-	check      func(command string) error // may be nil
+	registered bool         // the service has no files, and may have the needs field
+	check      CommandCheck // may be nil
 	files      map[string][]Origin
 	claims     []claim
 }
@@ -242,7 +245,7 @@ func (p *parser) service(b block, where string) (Service, error) {
 		if p.check == nil || s.Commands[c] == "" {
 			continue
 		}
-		if err := p.check(s.Commands[c]); err != nil {
+		if err := p.check(string(c), s.Commands[c]); err != nil {
 			return s, b[string(c)].errorf("%v", err)
 		}
 	}

@@ -12,10 +12,18 @@ import (
 var packageOnly = []string{"version", "files", "from", "rollback", string(Backup), string(BeforeRollback), string(Finalize),
 	requiresField, migrationsField}
 
+func registrationParser(check func(command string) error) *parser {
+	p := &parser{registered: true}
+	if check != nil {
+		p.check = func(_, command string) error { return check(command) }
+	}
+	return p
+}
+
 // ParseRegistered parses the manifest of a registered service. name is the service's name according to the
 // file name. check, if not nil, validates each command. Errors name the line and the field.
 func ParseRegistered(text []byte, name string, check func(command string) error) (Service, error) {
-	p := &parser{registered: true, check: check}
+	p := registrationParser(check)
 	top, err := p.topLevel(text)
 	if err != nil {
 		return Service{}, err
@@ -38,7 +46,7 @@ func ParseRegistered(text []byte, name string, check func(command string) error)
 // ParseForRegistration returns the services in a manifest, which may have been written for a registration or
 // for a package. It drops the fields that only a package has. name is used if the manifest has none.
 func ParseForRegistration(text []byte, name string, check func(command string) error) ([]Service, error) {
-	p := &parser{registered: true, check: check}
+	p := registrationParser(check)
 	top, err := p.topLevel(text)
 	if err != nil {
 		return nil, err

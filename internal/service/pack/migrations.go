@@ -3,15 +3,12 @@ package pack
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/model"
 )
 
 // checkMigrations refuses a migration that names a file which its tree lacks, or cannot execute. A host would find that
@@ -21,10 +18,11 @@ func (t *tree) checkMigrations(s manifest.Service, commands []manifest.Migration
 		if c.Service != s.Name {
 			continue
 		}
-		files := c.NewFiles()
+		files, programs := c.NewFiles(), c.NewPrograms()
 		for _, program := range shell.Programs(c.Text) {
 			if s.Holds(program) {
 				files = append(files, path.Clean(program))
+				programs = append(programs, path.Clean(program))
 			}
 		}
 		for _, file := range files {
@@ -32,7 +30,7 @@ func (t *tree) checkMigrations(s manifest.Service, commands []manifest.Migration
 				return c.Missing(file)
 			}
 		}
-		for _, program := range c.NewPrograms() {
+		for _, program := range programs {
 			if why := t.cannotExecute(program); why != "" {
 				return c.Errorf(program + " " + why)
 			}
@@ -58,26 +56,6 @@ func (t *tree) cannotExecute(file string) string {
 		return "has Windows line ends, so its first line names no program: save it with Unix line ends"
 	}
 	return ""
-}
-
-// oldCodeWarnings describes the migrations that would run a program of the installed version. Before the switch, the
-// service's own paths lead there.
-func oldCodeWarnings(s manifest.Service) (all []string) {
-	for _, m := range s.Migrations {
-		if m.Phase != model.Expand && m.Phase != model.Offline {
-			continue
-		}
-		for _, command := range []string{m.Run, m.Check} {
-			programs := shell.Programs(command)
-			i := slices.IndexFunc(programs, s.Holds)
-			if i >= 0 && !strings.Contains(command, "THESEUS_NEW") {
-				all = append(all, fmt.Sprintf("the migration %s runs %s of the OLD version, which does not know the new "+
-					"migrations: write $THESEUS_NEW%[2]s", m.Name, programs[i]))
-				break
-			}
-		}
-	}
-	return all
 }
 
 // mayHave reports whether the tree has a host path, or a symbolic link on the way to it.

@@ -20,7 +20,6 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
@@ -58,7 +57,7 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		}
 		o.Text = text
 	}
-	source, err := manifest.ParseChecked(o.Text, o.Version, shell.CheckSyntax)
+	source, err := manifest.ParseChecked(o.Text, o.Version, CheckCommand)
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestFile, err)
 	}
@@ -82,12 +81,13 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	for i, t := range trees {
 		source.Services[i].Debs = debsOf(t, trees)
 		s := source.Services[i]
-		for _, text := range append(oldCodeWarnings(s), debVersionWarning(s), pipeWarning(s)) {
+		for _, text := range append(hiddenFailureWarnings(s), debVersionWarning(s)) {
 			if text != "" && o.Warn != nil {
 				o.Warn(text)
 			}
 		}
 	}
+	makeStrict(&source.Manifest)
 	if err := checkOutput(out, manifestFile, from, trees); err != nil {
 		return err
 	}

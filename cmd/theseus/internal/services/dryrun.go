@@ -14,9 +14,9 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/textfile"
@@ -85,7 +85,7 @@ func testServices(ctx context.Context, root, arg string) (all []instance.DryRun,
 		text, _ = textfile.ReadFile(arg, textfile.Limit) // the name of a service has no file
 	}
 	if filesField.Match(text) {
-		source, err := manifest.ParseChecked(text, "", shell.CheckSyntax)
+		source, err := manifest.ParseChecked(text, "", pack.CheckCommand)
 		if err != nil {
 			return nil, model.Problemf(model.Refused, "%s, %v", arg, err)
 		}
