@@ -24,6 +24,7 @@ var All = []Release{
 	{Commit: "e6e0764b1924f497fa6c1144f168250d1a756efe", Level: 9},
 	{Commit: "0858b57895885b02779088971798937f9c905b30", Level: 10},
 	{Commit: "bf08dfe3ec87c950ec6b876a26fa696a62b3151c", Level: 11},
+	{Commit: "bd57ee1078154e2a8f1ff38751180c7381d222ae", Level: 12},
 }
 
 // OldestAndNewest returns the releases that `make test-all` compiles. `make thorough` compiles all.

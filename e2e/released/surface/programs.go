@@ -13,7 +13,7 @@ import (
 var unlisted = []string{
 	"theseus help", "theseus man", "theseus service detect", "theseus system ha failOverSafe", "theseus system upgrade remove",
 	"theseusd finish-self-upgrade", "theseusd heal", "theseusd man", "theseusd restore-services", "theseusd seed",
-	"theseusd self-check", "theseusd watch",
+	"theseusd self-check", "theseusd supervise-migration", "theseusd watch",
 }
 
 // Parts of a help text.
