@@ -56,6 +56,7 @@ func Features() []Feature {
 		{Name: "observer-waves", What: "max-unavailable in an upgrade of Theseus", Needs: OpTurnWave, Level: ServingLevel},
 		{Name: "migration-record", What: "the record of the migrations that the data has had",
 			Needs: OpJobMigrate, Level: DataLevel},
-		{Name: "service-migrations", What: "migrations in the packages of services", Needs: OpAttemptBegin},
+		{Name: "service-migrations", What: "migrations in the packages of services", Needs: OpAttemptBegin,
+			Level: WayBackLevel},
 	}, nextFeatures()...)
 }

@@ -113,6 +113,9 @@ const ServingLevel = 11
 // DataLevel is the protocol level of release 1.7.
 const DataLevel = 12
 
+// WayBackLevel is the protocol level of release 1.8. The migrations of services need it.
+const WayBackLevel = 13
+
 // CatchesUpBeside reports whether a late member may catch up while keyed runs are open. Leases keep their turns apart.
 func CatchesUpBeside(cluster model.Cluster) bool { return behaviourAt(cluster.Level).catchesUpBeside }
 

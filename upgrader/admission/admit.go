@@ -127,7 +127,7 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 			return model.Problemf(model.Refused, "the package of %s has a \"version\" or \"from\" value that protocol level %d of this cluster cannot read: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
 		}
 	}
-	if a.OfServices() && len(a.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
+	if a.OfServices() && len(a.Migrations) > 0 && p.Cluster.Level < fsm.WayBackLevel {
 		return model.Problemf(model.Refused, "the package of %s has migrations, which this cluster's protocol "+
 			"level %d does not support: first complete an upgrade of theseusd to this release",
 			a.Title(), p.Cluster.Level)
