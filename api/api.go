@@ -77,13 +77,13 @@ type Deps struct {
 	Runs       runs
 	RunControl runControl
 	Roles      roles
-	Patching   patchStatus  // optional too
-	Setup      hostSetup    // likewise
-	Clients    clientChecks // likewise
-	Updates    updateLister // likewise
-	Steering   steering     // likewise
-	Calls      serviceCalls // likewise
-	Guards     guards       // likewise
+	Patching   patchStatus    // optional too
+	Setup      hostSetup      // likewise
+	Clients    serviceDetails // likewise
+	Updates    updateLister   // likewise
+	Steering   steering       // likewise
+	Calls      serviceCalls   // likewise
+	Guards     guards         // likewise
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -188,7 +188,7 @@ func (a *API) SetReady(d Deps) {
 	a.backups = backupRoutes{backups: d.Backups, note: a.access.Note}
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
-	a.services = serviceRoutes{services: d.Services, clients: d.Clients, control: d.RunControl, page: a.tracked.pageOf}
+	a.services = serviceRoutes{services: d.Services, details: d.Clients, control: d.RunControl, page: a.tracked.pageOf}
 	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
 	a.hosts.patching = d.Patching
 	a.hosts.updates = d.Updates

@@ -820,6 +820,22 @@ components:
               ClientFault: {type: string, description: "the client checks that have worked, and now fail or cannot run; it does not change Healthy"}
               OwnTestFault: {type: string, description: "the failure of the healthy command in the host's host.yaml; it does not change Healthy"}
               InMaintenance: {type: boolean, description: "its host has a maintenance, at any step"}
+              BackupsUnknown: {type: string, description: "why its host has not listed its backups; not in the list of services"}
+              Backups:
+                type: array
+                description: "the backups on its host, oldest first; not in the list of services. One of release 1.7 or older has only Path and Time"
+                items:
+                  type: object
+                  properties:
+                    Path: {type: string, description: a directory on the host}
+                    Time: {type: string, format: date-time, description: when its command began}
+                    Reason: {type: string, enum: [upgrade, outage, contract, rollback]}
+                    Size: {type: integer, format: int64, description: in bytes}
+                    Version: {type: string, description: the version that the host had}
+                    Target: {type: string, description: the version of the package whose command has run}
+                    Cluster: {type: string, description: CLUSTER= of the env file at that time}
+                    OneWay: {type: boolean, description: the rollback rule from Version to Target has a point of no return}
+                    Partial: {type: boolean, description: it is being written or deleted}
     Host:
       type: object
       required: [Name, Enabled, Updates, SecurityUpdates, NeedsReboot, NeedsRestart, Leads, Maintenance]

@@ -18,13 +18,15 @@ type Services interface {
 	Restart(ctx context.Context, service string, body []byte, by string) error
 }
 
-// clientChecks names the steps of a client that cannot be tried, by member.
-type clientChecks interface {
+// serviceDetails answers by member what only the page of one service shows.
+type serviceDetails interface {
+	// ClientNotes names the steps of a client that cannot be tried.
 	ClientNotes(ctx context.Context, service string) (map[string][]string, error)
+	ServiceBackups(ctx context.Context, service string) (map[string]model.HostBackups, error)
 }
 
 type serviceRoutes struct {
-	clients  clientChecks
+	details  serviceDetails
 	services Services
 	control  runControl
 	page     runPage
@@ -55,8 +57,13 @@ func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 			"on its hosts, or see `theseus service list`; a new one shows after its first probe", name).About("services", name)
 	}
 	s := all[i]
-	notes, err := a.clients.ClientNotes(r.Context(), name)
+	backups, err := a.details.ServiceBackups(r.Context(), name)
+	if err != nil {
+		return 0, nil, err
+	}
+	notes, err := a.details.ClientNotes(r.Context(), name)
 	for i, m := range s.Members {
+		s.Members[i].HostBackups = backups[m.Name]
 		if m.Healthy {
 			s.Members[i].NotTried = notes[m.Name]
 		}

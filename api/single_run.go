@@ -25,7 +25,7 @@ func (d Deps) withDefaults() Deps {
 	d.RunControl = cmp.Or[runControl](d.RunControl, single)
 	d.Roles = cmp.Or[roles](d.Roles, single)
 	d.Patching = cmp.Or[patchStatus](d.Patching, single)
-	d.Clients = cmp.Or[clientChecks](d.Clients, single)
+	d.Clients = cmp.Or[serviceDetails](d.Clients, single)
 	d.Updates = cmp.Or[updateLister](d.Updates, single)
 	d.Calls = cmp.Or[serviceCalls](d.Calls, single)
 	d.Guards = cmp.Or[guards](d.Guards, single)
@@ -107,6 +107,10 @@ func (*singleRun) Withhold(context.Context, model.WithholdRequest, string) (none
 }
 
 func (*singleRun) ClientNotes(context.Context, string) (map[string][]string, error) { return nil, nil }
+
+func (*singleRun) ServiceBackups(context.Context, string) (map[string]model.HostBackups, error) {
+	return nil, nil
+}
 
 func (*singleRun) Updates(string, time.Time) (none model.HostUpdates, _ error) {
 	return none, errSingleRun

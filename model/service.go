@@ -242,4 +242,6 @@ type ServiceMember struct {
 	// OwnTestFault is the failure of the healthy command in the host's host.yaml. It does not change Healthy either.
 	OwnTestFault  string `json:",omitempty"`
 	InMaintenance bool   `json:",omitempty"` // at any step
+
+	HostBackups // the list of all services leaves it out
 }

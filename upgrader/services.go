@@ -41,6 +41,7 @@ func (u *Upgrader) openServices() {
 		},
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.migrator = services.NewMigrator(u.agent.Services.Config, calls)
+	u.pruner = services.NewPruner(u.agent.Services.Config, calls)
 	u.keeper = services.NewKeeper(u.agent.Executor, calls)
 	u.Migrations.OnHosts = u.migrator.Migrate
 	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
@@ -55,6 +56,7 @@ func (u *Upgrader) WatchServices(ctx context.Context) error {
 	both.Go(func() error { return u.agent.Run(ctx) })
 	both.Go(func() error { return u.agent.WatchHost(ctx) })
 	both.Go(func() error { return u.migrator.Run(ctx) })
+	both.Go(func() error { return u.pruner.Run(ctx) })
 	both.Go(func() error { return u.keyRelay.Run(ctx) })
 	both.Go(func() error { return u.root.Run(ctx) })
 	return both.Wait()
@@ -68,6 +70,11 @@ func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) {
 // ClientNotes returns the steps of a client that cannot be tried at the instances of a service, by member name.
 func (u *Upgrader) ClientNotes(ctx context.Context, service string) (map[string][]string, error) {
 	return u.agent.Services.ClientNotes(ctx, service)
+}
+
+// ServiceBackups returns the backups of a service, by member name.
+func (u *Upgrader) ServiceBackups(ctx context.Context, service string) (map[string]model.HostBackups, error) {
+	return u.agent.Services.Backups(ctx, service)
 }
 
 // trustedArchive opens this member's copy of a package. It fails unless a currently trusted key has signed

@@ -177,6 +177,7 @@ type Upgrader struct {
 
 	agent     *agent.Agent
 	migrator  *services.Migrator
+	pruner    *services.Pruner
 	keeper    *services.Keeper
 	keyRelay  *services.KeyRelay
 	root      *rootwatch.Watcher

@@ -110,6 +110,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Result, err = deploy.Resume(ctx, local, q.Services[0])
 	case OpPrune:
 		err = deploy.Prune(ctx, local, q.Services[0], q.Keep)
+	case OpDeleteBackups:
+		err = backups.Delete(local.Service(q.Services[0]), q.Backups)
 	case OpStop:
 		a.Result, err = deploy.Stop(ctx, local, q.Services[0])
 	case OpStart:

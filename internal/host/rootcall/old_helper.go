@@ -38,7 +38,7 @@ func completeOld(ctx context.Context, p *host.Probe, m manifest.Service) {
 func (c Client) levelFor(q Request) int {
 	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
 	switch {
-	case q.Operation == OpAttempt, q.Operation == OpOutage:
+	case q.Operation == OpAttempt, q.Operation == OpOutage, q.Operation == OpDeleteBackups:
 		return wayBackLevel
 	case q.Order.UndoOf != "", len(q.Order.Packages) > 0, q.Operation == OpFreezeRound:
 		return withholdLevel

@@ -31,6 +31,7 @@ const Protocol = 1
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
 // and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt, outage and own-test.
 // Level 8 observes the stop of an outage, and runs a migration at the service's own paths. Migrations need it.
+// It also adds delete-backups.
 const HelperLevel = wayBackLevel
 
 const (
@@ -60,6 +61,8 @@ const (
 	OpPrune   Operation = "prune"
 	OpAttempt Operation = "attempt"
 	OpOutage  Operation = "outage"
+
+	OpDeleteBackups Operation = "delete-backups"
 
 	OpStop     Operation = "stop"
 	OpStart    Operation = "start"
@@ -146,6 +149,7 @@ type Request struct {
 
 	Attempt host.AttemptOrder `json:"attempt,omitzero"`
 	Outage  host.OutageOrder  `json:"outage,omitzero"`
+	Backups []string          `json:"backups,omitempty"` // names
 }
 
 // Response is the helper's answer.

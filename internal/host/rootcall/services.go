@@ -171,6 +171,12 @@ func (c Client) Prune(ctx context.Context, service string, keep []string) error 
 	return err
 }
 
+// DeleteBackups implements host.Backups.
+func (c Client) DeleteBackups(ctx context.Context, service string, names []string) error {
+	_, err := c.onService(ctx, service, Request{Operation: OpDeleteBackups, Backups: names})
+	return err
+}
+
 func (c Client) Stop(ctx context.Context, service string) (host.Result, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpStop})
 	return a.Result, err

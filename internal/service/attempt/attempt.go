@@ -39,6 +39,7 @@ type order struct {
 	Checked   bool   `json:"checked,omitempty"`
 	Undo      bool   `json:"undo,omitempty"`
 	Backup    string `json:"backup,omitempty"`
+	BackUp    bool   `json:"back-up,omitempty"`
 	Image     string `json:"image"`
 	Member    string `json:"member"`
 	Boot      string `json:"boot"`
@@ -86,7 +87,7 @@ func Advance(ctx context.Context, l records.Local, service, image string,
 		return ended("an earlier attempt at " + last.Migration + " still runs on this host: wait for its end"), nil
 	}
 	return p.begin(ctx, order{ID: o.ID, Migration: o.Migration, Checked: o.Checked, Undo: o.Undo, Backup: o.Backup,
-		Image: image, Member: l.Member, Boot: records.BootID()})
+		BackUp: o.BackUp, Image: image, Member: l.Member, Boot: records.BootID()})
 }
 
 // ended returns the state of an attempt after which no other may follow by itself.

@@ -72,6 +72,9 @@ func (p place) supervise(ctx context.Context, o order) (host.AttemptState, error
 	} else if o.Checked {
 		work = c.run
 	}
+	if o.BackUp {
+		work = withBackup(work, func() error { return p.backUp(ctx, o, out) })
+	}
 	end := work(func(name, line string, limit time.Duration) shell.Outcome {
 		from := out.lineCount()
 		o := c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Output: out, Env: c.env})

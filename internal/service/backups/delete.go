@@ -8,10 +8,39 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 )
+
+// Delete implements host.Backups.
+func Delete(service records.Service, names []string) error {
+	s := store{service}
+	for _, name := range names {
+		if !ownName.MatchString(name) {
+			return host.Refused("%.64q is not the name of a backup", name)
+		}
+		r, err := disk.ReadJSON[Record](s.record(name))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if r.Reason == model.BackupForRollback {
+			return host.Refused("%s is a rollback's copy: delete it by hand", s.dir(name))
+		}
+		if err := durable.Rename(s.record(name), s.partial(name)); err != nil {
+			return err
+		}
+		if err := s.discard(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // Sweep deletes the partial backups that a crash has left. It does nothing while a backup is being made.
 func Sweep(ctx context.Context, service records.Service) error {
@@ -34,7 +63,7 @@ func Sweep(ctx context.Context, service records.Service) error {
 	return err
 }
 
-// discard deletes a backup that is marked as partial. It needs no free space. The caller holds the lock.
+// discard deletes a backup that is marked as partial. It needs no free space.
 func (s store) discard(name string) error {
 	if err := removeTree(s.dir(name)); err != nil {
 		return fmt.Errorf("delete the partial backup %s by hand: %w", s.dir(name), err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -52,11 +53,15 @@ func Make(ctx context.Context, l records.Local, service, image string, reason mo
 	}
 	defer unlock()
 
-	r := Record{Reason: reason, Time: time.Now().UTC(), Version: v.Current.Manifest.Version, Target: t.Manifest.Version}
+	r := Record{Reason: reason, Time: time.Now().UTC(), Cluster: strings.TrimSpace(runner.ClusterOverride()),
+		Version: v.Current.Manifest.Version, Target: t.Manifest.Version}
+	rule := manifest.RollbackOf(model.ServiceBuild{Version: r.Target, Rollback: t.Manifest.Rollback}, r.Version)
+	r.OneWay = rule != model.RollbackAlways
 	name := fmt.Sprintf("%s-%d", r.Time.Format(nameLayout), rand.Uint32())
 	failure := s.write(ctx, name, runner, t.Manifest, &r)
 	if failure == nil {
-		return host.Result{Backup: s.dir(name), Empty: r.Size == 0}, nil
+		doubtful := shell.Doubtful(t.Manifest.Commands[manifest.Backup])
+		return host.Result{Backup: s.dir(name), Empty: r.Size == 0, Doubtful: doubtful}, nil
 	}
 	result := host.Result{Failure: failure.Error()}
 	if err := s.discard(name); err != nil {

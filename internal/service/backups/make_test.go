@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-const dump = `cd "$THESEUS_BACKUP" && echo data >dump && : >empty`
+const dump = `echo data >"$THESEUS_BACKUP/dump"`
 
 func setCommand(h *fakehost.Host, command string) {
 	EditJSON(h, NewTree+".json", func(t *records.Tree) { t.Manifest.Commands[manifest.Backup] = command })
@@ -46,12 +46,39 @@ func TestMake_Record(t *testing.T) {
 		fakehost.Equal(h, got, host.Result{Backup: got.Backup})
 		fakehost.Equal(h, left(), []string{"." + name + ".json", name})
 		r := Must(disk.ReadJSON[Record](store{FakeApp}.record(name)))
-		fakehost.Equal(h, r, Record{Reason: model.BackupForOutage, Time: r.Time, Size: 5,
+		fakehost.Equal(h, r, Record{Reason: model.BackupForOutage, Time: r.Time, Size: 5, OneWay: r.OneWay,
 			Version: Must(FakeApp.ReadCurrent()).Manifest.Version, Target: Must(FakeApp.Tree(NewImage)).Manifest.Version})
 		fakehost.Equal(h, Must(ForUndo(FakeApp, name)), got.Backup)
 
 		_, err := Make(h.Context(), WholeHost, "app", NewImage, "")
 		h.Fails(err, "not a reason")
+	})
+}
+
+func TestMake_Doubtful(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		setCommand(h, `false | echo data >"$THESEUS_BACKUP/dump"`)
+		fakehost.Equal(h, backUp(h, model.BackupForOutage).Doubtful, true)
+	})
+}
+
+func TestDelete_OnlyOwnBackups(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		const earlier = "20260101T000000Z-1"
+		FakeAdoption(h)
+		setCommand(h, dump)
+		h.Files(store{FakeApp}.dir(earlier) + "/dump=whole")
+		ordinary := filepath.Base(backUp(h, model.BackupForUpgrade).Backup)
+		copied := filepath.Base(backUp(h, model.BackupForRollback).Backup)
+		fakehost.Equal(h, Delete(FakeApp, []string{earlier, ordinary, ordinary}), nil)
+		h.Fails(Delete(FakeApp, []string{copied}), "a rollback's copy")
+		h.Fails(Delete(FakeApp, []string{".."}), "not the name of a backup")
+		fakehost.Equal(h, left(), []string{"." + copied + ".json", earlier, copied})
+
+		listed := Must(List(FakeApp))
+		fakehost.Equal(h, []model.BackupReason{listed[0].Reason, listed[1].Reason}, []model.BackupReason{"", "rollback"})
+		fakehost.Equal(h, listed[0].Time.Year(), 2026)
 	})
 }
 

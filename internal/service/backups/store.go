@@ -24,7 +24,7 @@ import (
 const (
 	recordSuffix  = ".json"
 	partialSuffix = ".partial"
-	lockFile      = ".lock" // held while a backup is made or deleted
+	lockFile      = ".lock" // held while a backup is made
 	nameLayout    = "20060102T150405Z"
 )
 
@@ -39,6 +39,8 @@ type Record struct {
 	// Version is the version that the host had, and Target that of the package whose command has run.
 	Version string `json:"version,omitempty"`
 	Target  string `json:"target,omitempty"`
+	Cluster string `json:"cluster,omitempty"` // see model.StoredBackup
+	OneWay  bool   `json:"one-way,omitempty"` // likewise
 }
 
 // store is the directory of a service's backups.
@@ -49,7 +51,7 @@ func (s store) record(name string) string  { return s.Backups() + "/." + name + 
 func (s store) partial(name string) string { return s.Backups() + "/." + name + partialSuffix }
 
 func (s store) lock(ctx context.Context, limit time.Duration) (unlock func(), err error) {
-	return disk.Lock(ctx, s.Backups()+"/"+lockFile, limit, "a backup of "+s.Name+" is being made or deleted")
+	return disk.Lock(ctx, s.Backups()+"/"+lockFile, limit, "a backup of "+s.Name+" is being made")
 }
 
 // namesWith returns the names of the backups that have a hidden file with the suffix, oldest first.

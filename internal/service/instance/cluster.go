@@ -18,8 +18,8 @@ import (
 
 const maxClusterName = 128 // bytes
 
-// clusterOverride returns the env file's name for the cluster, or "".
-func (r Runner) clusterOverride() string { return recipes.Process{Env: r.env}.Getenv("CLUSTER") }
+// ClusterOverride returns the env file's name for the cluster, or "".
+func (r Runner) ClusterOverride() string { return recipes.Process{Env: r.env}.Getenv("CLUSTER") }
 
 // clusterCommand returns the manifest's cluster command, or else that of the recipe which it calls, or "".
 func clusterCommand(m manifest.Service) string {
@@ -32,7 +32,7 @@ func clusterCommand(m manifest.Service) string {
 
 // askCluster returns the name of the instance's cluster. It returns "" without an error if there is no way to ask.
 func (r Runner) askCluster(ctx context.Context, m manifest.Service) (string, error) {
-	if name := r.clusterOverride(); name != "" {
+	if name := r.ClusterOverride(); name != "" {
 		return parseCluster("CLUSTER in the env file", name)
 	}
 	return r.askClusterID(ctx, m)
@@ -98,7 +98,7 @@ func (r Runner) addCluster(ctx context.Context, envFile string, m manifest.Servi
 	line := clusterCommand(m)
 	id, err := r.remembered(ctx, envFile, line, p, func() (string, error) { return r.askClusterID(context.WithoutCancel(ctx), m) })
 	switch {
-	case r.clusterOverride() != "":
+	case r.ClusterOverride() != "":
 		p.Cluster, err = r.askCluster(ctx, m) // the name is the remedy for a command that fails
 		if err == nil {
 			p.ClusterFrom = model.ClusterFromEnv

@@ -26,6 +26,7 @@ func New(c *local.Config, mon *monitor.Monitor, repaired func(ctx context.Contex
 	a := &Agent{Config: c, monitor: mon, repaired: repaired}
 	local.Handle(c.Cluster, pathPresent, a.answerPresent)
 	local.Handle(c.Cluster, pathNeeds, a.answerNeeds)
+	local.Handle(c.Cluster, pathBackups, a.answerBackups)
 	return a
 }
 

@@ -24,7 +24,7 @@ func listCommand(a *cli.App) *cobra.Command {
 }
 
 func showCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("show NAME", "Show the version, health and role of a service on each host", 1, 1, func(c *cobra.Command, args []string) error {
+	return cli.Leaf("show NAME", "Show the version, health, role and backups of a service on each host", 1, 1, func(c *cobra.Command, args []string) error {
 		return a.Read(c, table.Of(hostsTable), client.Path("services", args[0]))
 	})
 }
@@ -135,6 +135,7 @@ func hostsTable(w io.Writer, s model.Service) {
 	for _, fault := range OwnTestFaults(s) {
 		table.Row(w, "warning: "+fault)
 	}
+	backupsTable(w, s)
 }
 
 // Summary describes a service's health in one line. inTurn names the hosts on which a patch or a reboot may have stopped it.

@@ -3,6 +3,7 @@ package services
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -37,5 +38,24 @@ func TestServiceSummary_ClientFault(t *testing.T) {
 	s := model.Service{Name: "pg", Members: []model.ServiceMember{{Name: "n1", Healthy: true, ClientFault: "the login fails"}}}
 	if got := Summary(s); got != "pg, running on 1 of 1 host, client checks fail on n1: see `theseus service show pg`" {
 		t.Error(got)
+	}
+}
+
+func TestShow_Backups(t *testing.T) {
+	at := time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)
+	made := model.StoredBackup{Path: "/b/2", Time: at, Reason: model.BackupForRollback, Size: 3 << 20, Version: "2.0.0"}
+	earlier := model.StoredBackup{Path: "/b/1", Time: at.Add(-time.Hour)}
+	var out strings.Builder
+	backupsTable(&out, model.Service{Members: []model.ServiceMember{
+		{Name: "n1", HostBackups: model.HostBackups{Backups: []model.StoredBackup{made}}},
+		{Name: "n2", HostBackups: model.HostBackups{Backups: []model.StoredBackup{earlier}}},
+		{Name: "n3", HostBackups: model.HostBackups{BackupsUnknown: "connection refused"}},
+	}})
+	want := "\nHOST TIME SIZE REASON VERSION BACKUP\n" +
+		"n2 2027-01-02T02:04:05Z unknown unknown unknown /b/1\n" +
+		"n1 2027-01-02T03:04:05Z 3.0 MiB rollback 2.0.0 /b/2\n" +
+		"note: the backups on n3 are unknown: connection refused\n"
+	if got := strings.ReplaceAll(out.String(), "\t", " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -43,7 +43,8 @@ func (s Server) execute(ctx context.Context, q rootcall.Request, c *call) (a roo
 		}
 	}
 	// Of these operations only OpResume runs commands, and it takes the member's name from the record of the interrupted switch.
-	unpinned := []rootcall.Operation{rootcall.OpInstall, rootcall.OpKeys, rootcall.OpDrift, rootcall.OpPrune, rootcall.OpResume}
+	unpinned := []rootcall.Operation{rootcall.OpInstall, rootcall.OpKeys, rootcall.OpDrift, rootcall.OpPrune, rootcall.OpResume,
+		rootcall.OpDeleteBackups}
 	if !q.Operation.OfHost() && !slices.Contains(unpinned, q.Operation) {
 		if local, err = local.AsPinnedMember(q.Services[0], q.Image); err != nil {
 			return a, err
