@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -60,6 +61,10 @@ func (a adopter) capture(layout tree.Layout, paths []string) error {
 	for _, path := range paths {
 		if _, err := os.Stat(a.Root + path); errors.Is(err, os.ErrNotExist) {
 			continue
+		}
+		if dir := layout.HiddenBy(path, disk.RealPlace(a.Dir())); dir != "" && !a.Linked(path) {
+			return host.Refused("%s leads into %s, which other users cannot enter, but they could read its copy: "+
+				"run `chmod o= %[1]s`, and let the service read it through its owner or group", a.Root+path, dir)
 		}
 		if err := layout.Capture(path, deploy.ScratchTree(a.Service)+path); err != nil {
 			return fmt.Errorf("copy the files of %s: %w", a.Name, err)
@@ -157,6 +162,11 @@ func (a adopter) amendTree(layout tree.Layout, t records.Tree) (records.Tree, er
 	err := crash.Point("adopt-tree", func() error {
 		if err := layout.LinkNeighbours(dir); err != nil { // do this first: it turns any parent of a path that is still a link into a directory
 			return err
+		}
+		if len(lacking) > 0 { // LinkNeighbours makes a new parent readable for all
+			if err := layout.CopyParents(dir); err != nil {
+				return err
+			}
 		}
 		for _, path := range lacking {
 			if err := os.RemoveAll(dir + path); err != nil {

@@ -32,6 +32,9 @@ func (a adopter) unpack(ctx context.Context, dir string) (links map[string]strin
 	if err == nil {
 		err = a.readTree(func(r io.Reader) error { return tree.Unpack(ctx, r, dir, layout) })
 	}
+	if err == nil {
+		err = layout.KeepPrivate("", dir)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("unpack %s %s: %w", a.Name, a.Manifest.Version, err)
 	}

@@ -145,7 +145,16 @@ func admit(l records.Local, s records.Service, o Offer) (in installation, needed
 		return in, true, nil
 	}
 	changes, err := tree.Changes(s.TreeDir(image), s.Index(image))
-	return in, err != nil || len(changes) > 0, nil
+	if err != nil || len(changes) > 0 {
+		return in, true, nil
+	}
+	// The host may have protected a file since that tree was unpacked.
+	needed, err = in.layout().Exposes(s.TreeDir(in.Current.Image), s.TreeDir(image))
+	return in, needed, err
+}
+
+func (in installation) layout() tree.Layout {
+	return tree.Layout{Root: in.Root, Paths: in.Paths, Links: in.Links}
 }
 
 // RecordOf returns the record for one tree of a verified package. It fails if the tree is for another
@@ -227,11 +236,14 @@ func (in installation) unpack(ctx context.Context, p *staging.Package) error {
 	if err := disk.CheckRoom(in.Dir(), size); err != nil {
 		return err
 	}
-	if err := tree.Unpack(ctx, r, ScratchTree(in.Service), tree.Layout{Root: in.Root, Paths: in.Paths, Links: in.Links}); err != nil {
+	if err := tree.Unpack(ctx, r, ScratchTree(in.Service), in.layout()); err != nil {
 		return fmt.Errorf("unpack %s %s: %w", in.Name, in.next.Manifest.Version, err)
 	}
 	if err := errors.Join(in.keepsPackages(), in.keepOutwardLinks()); err != nil {
 		return err
+	}
+	if err := in.layout().KeepPrivate(in.TreeDir(in.Current.Image), ScratchTree(in.Service)); err != nil {
+		return fmt.Errorf("keep the permissions of the private files of %s: %w", in.Name, err)
 	}
 	_, err = tree.WriteIndex(ScratchTree(in.Service), ScratchIndex(in.Service))
 	return err

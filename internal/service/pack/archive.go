@@ -31,7 +31,11 @@ type archive struct {
 	size  int64
 
 	control deb.Package // of a .deb
+	privacy privacy     // of the files that were collected
 }
+
+// impliedDir is a directory for which an archive has no entry.
+var impliedDir = node{mode: fs.ModeDir | 0o755}
 
 func readArchive(ctx context.Context, file string) (*archive, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
@@ -42,7 +46,7 @@ func readArchive(ctx context.Context, file string) (*archive, error) {
 		return nil, err
 	}
 	defer f.Close()
-	a := &archive{nodes: map[string]node{".": {mode: fs.ModeDir}}}
+	a := &archive{nodes: map[string]node{".": impliedDir}, privacy: newPrivacy()}
 	data, err := a.openTar(f)
 	if err != nil {
 		return nil, unpackError(err)
@@ -114,7 +118,7 @@ func (a *archive) add(h *tar.Header, content io.Reader, buf []byte) error {
 	}
 	a.nodes[name] = n
 	for dir := path.Dir(name); a.nodes[dir] == (node{}); dir = path.Dir(dir) {
-		a.nodes[dir] = node{mode: fs.ModeDir}
+		a.nodes[dir] = impliedDir
 	}
 	return nil
 }
@@ -138,12 +142,14 @@ func (a *archive) collect(t *tree, name, inside string) error {
 	if err != nil {
 		return err
 	}
+	a.privacy.note(name, name, a.nodes[root])
 	if err := t.add(name, a.nodes[root]); err != nil || !a.nodes[root].mode.IsDir() {
 		return err
 	}
 	prefix := strings.TrimPrefix(root+"/", "./")
 	for _, entry := range slices.Sorted(maps.Keys(a.nodes)) {
 		if below, found := strings.CutPrefix(entry, prefix); found {
+			a.privacy.note(name, path.Join(name, below), a.nodes[entry])
 			if err := t.add(path.Join(name, below), a.nodes[entry]); err != nil {
 				return err
 			}

@@ -50,7 +50,7 @@ func (t *tree) cannotExecute(file string) string {
 	}
 	var head bytes.Buffer
 	n.size = min(n.size, 256)
-	_ = n.copy(context.Background(), &head, make([]byte, n.size), func([]byte) error { return nil }) // the build reports it
+	_ = n.copy(context.Background(), &head, make([]byte, n.size), "", inspectNothing) // the build reports it
 	line, _, _ := strings.Cut(head.String(), "\n")
 	if strings.HasPrefix(line, "#!") && strings.HasSuffix(line, "\r") {
 		return "has Windows line ends, so its first line names no program: save it with Unix line ends"

@@ -64,7 +64,13 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	if err := archivefile.CheckNotes(o.Notes); o.Notes != nil && err != nil {
 		return fmt.Errorf("the notes for operators: %v", err)
 	}
-	from := &sources{dir: filepath.Dir(manifestFile), archives: map[string]*archive{}}
+	if hasKey(o.Text) {
+		return errHoldsKey(manifestFile)
+	}
+	if hasKey(o.Notes) {
+		return errHoldsKey("the file of notes for operators")
+	}
+	from := &sources{dir: filepath.Dir(manifestFile), archives: map[string]*archive{}, local: newPrivacy()}
 	defer from.close()
 	var trees []*tree
 	for i, s := range source.Services {
@@ -77,6 +83,9 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		}
 		source.Services[i].Platform = t.platform
 		trees = append(trees, t)
+	}
+	if err := from.checkPrivacy(); err != nil {
+		return err
 	}
 	for i, t := range trees {
 		source.Services[i].Debs = debsOf(t, trees)

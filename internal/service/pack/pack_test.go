@@ -53,7 +53,7 @@ func newProject(t testing.TB, files ...string) project {
 func (p project) path(name string) string { return filepath.Join(p.dir, name) }
 
 func (p project) write(name, text string, mode fs.FileMode) {
-	check(p.t, os.MkdirAll(filepath.Dir(p.path(name)), 0o700), os.WriteFile(p.path(name), []byte(text), 0o600), os.Chmod(p.path(name), mode))
+	check(p.t, os.MkdirAll(filepath.Dir(p.path(name)), 0o755), os.WriteFile(p.path(name), []byte(text), 0o600), os.Chmod(p.path(name), mode))
 }
 
 func (p project) build(out string, o Options) error {
@@ -154,7 +154,7 @@ func TestBuild_RecordsPackageMetadata(t *testing.T) {
 
 func TestBuild_Directory(t *testing.T) {
 	p := newProject(t, "/opt/app: dist", "/bin/app: dist/link", "/bin/app.tgz: dist/data.tgz")
-	p.write("dist/run", "program", 0o700)
+	p.write("dist/run", "program", 0o744)
 	p.write("dist/data.tgz", "data", 0o666)
 	check(t, os.Symlink("run", p.path("dist/link")), os.Symlink("/etc/app", p.path("dist/etc")),
 		os.Link(p.path("dist/run"), p.path("dist/hard")), os.Mkdir(p.path("dist/empty"), 0o700))

@@ -20,6 +20,7 @@ var archiveSuffixes = []string{".deb", ".tar.gz", ".tgz"}
 type sources struct {
 	dir      string              // of the manifest
 	archives map[string]*archive // by file
+	local    privacy             // of the sources that are no archives
 }
 
 func (s *sources) close() {
@@ -46,7 +47,7 @@ func (s *sources) tree(ctx context.Context, service manifest.Service, files map[
 func (s *sources) collect(ctx context.Context, t *tree, name, origin string) error {
 	pattern, inside, isArchive := splitArchive(origin, name)
 	if !isArchive {
-		return collectLocal(t, name, s.resolve(origin))
+		return s.collectLocal(t, name, s.resolve(origin))
 	}
 	file, err := matchOne(s.resolve(pattern))
 	if err != nil {
@@ -126,7 +127,7 @@ func matchOne(pattern string) (string, error) {
 }
 
 // collectLocal adds a file or directory of this machine. A link is followed only if it is the source itself.
-func collectLocal(t *tree, name, source string) error {
+func (s *sources) collectLocal(t *tree, name, source string) error {
 	root, err := filepath.EvalSymlinks(source)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s does not exist: name a file, a directory, a .deb or a .tar.gz, relative to the manifest", source)
@@ -134,6 +135,11 @@ func collectLocal(t *tree, name, source string) error {
 	if err != nil {
 		return err
 	}
+	top, err := os.Stat(root)
+	if err != nil {
+		return err
+	}
+	judged := !closedByUmask(top.Mode())
 	return filepath.Walk(root, func(file string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
@@ -151,6 +157,10 @@ func collectLocal(t *tree, name, source string) error {
 		if err != nil {
 			return err
 		}
-		return t.add(path.Join(name, filepath.ToSlash(below)), n)
+		inTree := path.Join(name, filepath.ToSlash(below))
+		if judged {
+			s.local.note(name, inTree, n)
+		}
+		return t.add(inTree, n)
 	})
 }

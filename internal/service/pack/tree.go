@@ -76,9 +76,19 @@ func (t *tree) add(name string, n node) error {
 // measure reads the tree once, for its platform and for the size and digest of its tar.
 func (t *tree) measure(ctx context.Context) error {
 	var first string
+	var keys keyFinder
 	sum, size := sha256.New(), new(byteCount)
-	err := t.write(ctx, io.MultiWriter(sum, size), func(name string, head []byte) error {
-		platform := platformOf(head)
+	err := t.write(ctx, io.MultiWriter(sum, size), func(name string, chunk []byte, atStart bool) error {
+		if atStart {
+			keys = keyFinder{}
+		}
+		if keys.found(chunk) {
+			return errHoldsKey("/" + name)
+		}
+		if !atStart {
+			return nil
+		}
+		platform := platformOf(chunk[:min(len(chunk), 64)])
 		switch {
 		case platform == "" || platform == t.platform:
 			return nil
@@ -112,7 +122,7 @@ func (t *tree) pack(ctx context.Context, to archivefile.Packer) error {
 		return err
 	}
 	sum := sha256.New()
-	if err := t.write(ctx, io.MultiWriter(w, sum), func(string, []byte) error { return nil }); err != nil {
+	if err := t.write(ctx, io.MultiWriter(w, sum), inspectNothing); err != nil {
 		return err
 	}
 	if [sha256.Size]byte(sum.Sum(nil)) != t.digest {
@@ -121,8 +131,13 @@ func (t *tree) pack(ctx context.Context, to archivefile.Packer) error {
 	return nil
 }
 
-// write writes the tar, and calls inspect with the first bytes of each regular file.
-func (t *tree) write(ctx context.Context, w io.Writer, inspect func(name string, head []byte) error) error {
+// inspector is called with each chunk of a regular file.
+type inspector func(name string, chunk []byte, atStart bool) error
+
+func inspectNothing(string, []byte, bool) error { return nil }
+
+// write writes the tar.
+func (t *tree) write(ctx context.Context, w io.Writer, inspect inspector) error {
 	out, buf := tar.NewWriter(w), make([]byte, 256<<10)
 	for _, name := range slices.Sorted(maps.Keys(t.nodes)) {
 		n := t.nodes[name]
@@ -132,7 +147,7 @@ func (t *tree) write(ctx context.Context, w io.Writer, inspect func(name string,
 		if !n.mode.IsRegular() {
 			continue
 		}
-		if err := n.copy(ctx, out, buf, func(head []byte) error { return inspect(name, head) }); err != nil {
+		if err := n.copy(ctx, out, buf, name, inspect); err != nil {
 			return err
 		}
 	}
@@ -155,7 +170,7 @@ func (n node) header(name string) *tar.Header {
 }
 
 // copy writes the content of a regular file.
-func (n node) copy(ctx context.Context, w io.Writer, buf []byte, inspect func(head []byte) error) (err error) {
+func (n node) copy(ctx context.Context, w io.Writer, buf []byte, name string, inspect inspector) (err error) {
 	f := n.spool
 	if f == nil {
 		if f, err = os.Open(n.file); err != nil {
@@ -173,10 +188,8 @@ func (n node) copy(ctx context.Context, w io.Writer, buf []byte, inspect func(he
 		} else if err != nil {
 			return err
 		}
-		if done == 0 {
-			if err := inspect(chunk[:min(len(chunk), 64)]); err != nil {
-				return err
-			}
+		if err := inspect(name, chunk, done == 0); err != nil {
+			return err
 		}
 		if _, err := w.Write(chunk); err != nil {
 			return err

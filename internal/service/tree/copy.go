@@ -42,10 +42,10 @@ func Restore(from, to string) error {
 	return copyAll(from, to, func(_, target string) string { return target })
 }
 
-// MakeWritable lets the owner write each file at or below top.
+// MakeWritable lets the owner write each file and directory at or below top.
 func MakeWritable(top string) error {
 	return walkInfo(top, func(file string, info fs.FileInfo) error {
-		if !info.Mode().IsRegular() || info.Mode()&0o200 != 0 {
+		if info.Mode()&fs.ModeSymlink != 0 || info.Mode()&0o200 != 0 {
 			return nil
 		}
 		return os.Chmod(file, info.Mode()|0o200)
@@ -118,17 +118,20 @@ func copyAll(from, to string, retarget func(below, target string) string) error 
 }
 
 // copyAccess copies the owner, the mode and the extended attributes, which hold ACLs and labels.
-// A file loses its setuid and setgid bits and its capabilities.
+// A file loses its setuid and setgid bits and its capabilities. If this user cannot give it its group, the new group
+// gets no more than other users.
 func copyAccess(from, to string, info fs.FileInfo) error {
-	if owner := info.Sys().(*syscall.Stat_t); os.Geteuid() == 0 {
+	owner, mode := info.Sys().(*syscall.Stat_t), info.Mode().Perm()
+	if os.Geteuid() == 0 {
 		if err := os.Lchown(to, int(owner.Uid), int(owner.Gid)); err != nil {
 			return err
 		}
+	} else if os.Lchown(to, -1, int(owner.Gid)) != nil {
+		mode &^= 0o070 &^ (mode << 3)
 	}
 	if err := copyAttributes(from, to); err != nil {
 		return err
 	}
-	mode := info.Mode().Perm()
 	if info.IsDir() {
 		mode |= info.Mode()&(fs.ModeSetgid|fs.ModeSticky) | 0o700
 	}

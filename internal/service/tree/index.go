@@ -75,7 +75,8 @@ func walk(dir string, visit func(path string) error) error {
 // to host.
 func WriteIndex(dir, index string) (digest []byte, err error) {
 	whole, buffer := sha256.New(), make([]byte, 128<<10)
-	err = durable.Write(index, 0o644, func(w io.Writer) error {
+	private := false
+	err = durable.Write(index, 0o600, func(w io.Writer) error {
 		buffered := bufio.NewWriter(w)
 		lines := json.NewEncoder(buffered)
 		err := walk(dir, func(path string) error {
@@ -86,6 +87,7 @@ func WriteIndex(dir, index string) (digest []byte, err error) {
 			if err != nil {
 				return err
 			}
+			private = private || e.Mode&0o004 == 0
 			if !filepath.IsAbs(e.Link) && !IsCache(path) {
 				fmt.Fprintf(whole, "%q %o %q %s\n", e.Path, e.Mode, e.Link, e.Sum)
 			}
@@ -93,6 +95,9 @@ func WriteIndex(dir, index string) (digest []byte, err error) {
 		})
 		return errors.Join(err, buffered.Flush())
 	})
+	if err == nil && !private { // the sum of a private file would let others test guesses at its content
+		err = os.Chmod(index, 0o644)
+	}
 	return whole.Sum(nil), err
 }
 
