@@ -18,6 +18,9 @@ type OutageOrder struct {
 	Migration string     `json:"migration,omitempty"` // for StepCheck
 
 	Reason model.BackupReason `json:"reason,omitempty"` // for StepBackUp
+
+	// Services are those of the package, which stop together. StepSurvey, StepHold and StepStop refuse to stop any other.
+	Services []string `json:"services,omitempty"`
 }
 
 // OutageStep is an action of Outages.

@@ -102,7 +102,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		case host.StepBackUp:
 			a.Result, err = backups.Make(ctx, local, q.Services[0], q.Image, q.Outage.Reason)
 		default:
-			a.Result, err = deploy.OutageStep(ctx, local, q.Services[0], q.Image, q.Outage.Step)
+			a.Result, err = deploy.OutageStep(ctx, local, q.Services[0], q.Image, q.Outage)
 		}
 	case OpSwitch:
 		a.Result, err = deploy.Switch(ctx, local, q.Services[0], q.Image)

@@ -2,11 +2,7 @@ package unit
 
 import (
 	"context"
-	"fmt"
 	"strings"
-
-	systemd "github.com/coreos/go-systemd/v22/dbus"
-	"github.com/godbus/dbus/v5"
 
 	"github.com/theseusd/theseus/internal/os/proc"
 )
@@ -49,7 +45,7 @@ func (u Unit) Environment(ctx context.Context) (e Environment, err error) {
 	if err != nil {
 		return e, err
 	}
-	if e.Variables, err = b.managerEnvironment(ctx); err != nil {
+	if e.Variables, err = b.managerList(ctx, "Environment"); err != nil { // as from DefaultEnvironment=
 		return e, err
 	}
 	for _, d := range directories {
@@ -72,19 +68,4 @@ func (u Unit) Environment(ctx context.Context) (e Environment, err error) {
 	}
 	e.Unset = get[[]string](p, "UnsetEnvironment")
 	return e, nil
-}
-
-// managerEnvironment returns the variables that every unit gets, as from DefaultEnvironment=.
-func (b *bus) managerEnvironment(ctx context.Context) ([]string, error) {
-	var value dbus.Variant
-	err := b.call(ctx, func(*systemd.Conn) error {
-		manager := b.raw.Object("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
-		const get = "org.freedesktop.DBus.Properties.Get"
-		return manager.CallWithContext(ctx, get, 0, "org.freedesktop.systemd1.Manager", "Environment").Store(&value)
-	})
-	if err != nil {
-		return nil, fmt.Errorf("query systemd for its environment: %w", err)
-	}
-	variables, _ := value.Value().([]string)
-	return variables, nil
 }

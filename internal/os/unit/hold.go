@@ -16,7 +16,7 @@ import (
 // A hold is a drop-in with a false condition, so that neither a boot nor a maintainer script starts its unit.
 // Unlike a mask, it also works for a unit file in /etc, and a script that starts the unit does not fail.
 
-const holdText = `# Theseus keeps this unit stopped %s, and then deletes this file.
+const holdText = `# Theseus keeps this unit stopped while its host is out of service, and then deletes this file.
 # To start the unit earlier, delete the file yourself.
 [Unit]
 ConditionPathExists=!%s
@@ -33,23 +33,24 @@ func isHold(file string) bool {
 
 // Hold keeps units from starting until Release is called for the same owner. It stops nothing.
 func Hold(ctx context.Context, owner string, units ...string) error {
-	if err := writeHolds(owner, "while its host is out of service", units); err != nil {
-		return err
+	for _, name := range units {
+		file := holdFile(name, owner)
+		if _, err := writeDropIn(file, fmt.Sprintf(holdText, file)); err != nil {
+			return fmt.Errorf("keep %s from starting: %w", name, err)
+		}
 	}
 	return Reload(ctx)
 }
 
-func writeHolds(owner, while string, units []string) error {
-	for _, name := range units {
-		file := holdFile(name, owner)
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			return fmt.Errorf("keep %s from starting: %w", name, err)
-		}
-		if err := durable.WriteBytes(file, 0o644, fmt.Appendf(nil, holdText, while, file)); err != nil {
-			return fmt.Errorf("keep %s from starting: %w", name, err)
-		}
+// writeDropIn gives a file a text, and reports whether it had to. It does not touch a file that has that text.
+func writeDropIn(file, text string) (wrote bool, err error) {
+	if present, err := os.ReadFile(file); err == nil && string(present) == text {
+		return false, nil
 	}
-	return nil
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return false, err
+	}
+	return true, durable.WriteBytes(file, 0o644, []byte(text))
 }
 
 // Release ends the holds of an owner. It starts nothing.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -18,6 +17,9 @@ import (
 
 // ErrTimeout is wrapped in the error of a stop or a start that timed out.
 var ErrTimeout = errors.New("did not end")
+
+// ErrOutlived is wrapped in the error of a stop that systemd has ended while the main process runs.
+var ErrOutlived = errors.New("still runs, which KillMode= or SendSIGKILL= allows")
 
 // explain returns a descriptive error for a failed stop or start.
 func (u Unit) explain(ctx context.Context, verb string, err error) error {
@@ -95,7 +97,7 @@ func (b *bus) stop(ctx context.Context, name string) error {
 	case !after.stopped() && slices.Equal(get[[]byte](before, "InvocationID"), get[[]byte](after, "InvocationID")):
 		return fmt.Errorf("another job cancelled it, and %s", after.describe())
 	case main != 0 && proc.Executable(main).Path != "":
-		return fmt.Errorf("its main process %d still runs, which KillMode= or SendSIGKILL= allows", main)
+		return fmt.Errorf("its main process %d %w", main, ErrOutlived)
 	}
 	return nil
 }
@@ -115,17 +117,34 @@ func (u Unit) Kill(ctx context.Context) error {
 func (u Unit) Start(ctx context.Context, companions []Companion) error {
 	ctx, b, end := u.session(ctx)
 	defer end()
+	return u.start(ctx, b, companions, func() error { return nil })
+}
+
+// start is Start. It calls queued once systemd has all jobs.
+func (u Unit) start(ctx context.Context, b *bus, companions []Companion, queued func() error) error {
 	var socketErr error
 	b.resetFailed(ctx, u.Name) // reset first, because a socket may start the service
 	for _, c := range companions {
-		if c.Trigger && strings.HasSuffix(c.Name, ".socket") {
+		if c.Trigger && typeOf(c.Name) == "socket" {
 			err := b.start(ctx, c.Name)
 			socketErr = cmp.Or(socketErr, err)
 		}
 	}
-	err := b.enqueue(ctx, u.Name)
+	// The companions are queued even if the service fails. Revive reports those that do not start.
+	var late []string
 	for _, c := range companions {
-		b.enqueue(ctx, c.Name) // even if the service fails; Revive reports those that do not start
+		if c.Early || typeOf(c.Name) == "socket" {
+			b.enqueue(ctx, c.Name)
+		} else {
+			late = append(late, c.Name)
+		}
+	}
+	err := b.enqueue(ctx, u.Name)
+	for _, name := range late {
+		b.enqueue(ctx, name)
+	}
+	if err == nil {
+		err = queued()
 	}
 	if err == nil {
 		err = b.started(ctx, u.Name)

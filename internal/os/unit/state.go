@@ -247,6 +247,15 @@ func Of(pid int) (name string) {
 	return ""
 }
 
+// OfSystem is Of, but returns "" for a process below a user's own manager, whose units have other names.
+func OfSystem(pid int) string {
+	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup") // the process may have ended
+	if strings.Contains(string(raw), "/user@") {
+		return ""
+	}
+	return Of(pid)
+}
+
 // LingeringManager returns the unit user@UID.service that a process runs below, if it outlasts the user's sessions, or "".
 func LingeringManager(pid int) string {
 	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup") // the process may have ended

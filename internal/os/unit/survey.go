@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 )
 
 // Companion is another unit that a restart of the service stops: one that depends on it, or a
@@ -15,6 +14,8 @@ type Companion struct {
 	// Unsteady marks a unit that was not active yet, such as a running job, or that has died recently. Such a
 	// unit is started again, but is allowed to fail.
 	Unsteady bool `json:"unsteady,omitempty"`
+	// Early marks a unit that an outage has stopped, and that must start before the service.
+	Early bool `json:"early,omitempty"`
 }
 
 // Survey is the effect that a restart of the service would have now.
@@ -46,32 +47,16 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 		return s, err
 	}
 	s.Hazards = append(s.Hazards, g.hazards(own, own)...)
+	related := b.graph(ctx)
 	for _, name := range slices.Sorted(maps.Keys(g)) {
-		if p := g[name]; p.name() != own.name() && !p.stopped() && !p.in("deactivating") {
-			s.Companions = append(s.Companions, Companion{p.name(), slices.Contains(triggers, p.name()), !p.steady()})
-			s.Hazards = append(s.Hazards, g.hazards(p, own)...)
+		p := g[name]
+		if name == own.name() || p.stopped() || p.in("deactivating") || related.servesOneConnection(p) {
+			continue
 		}
+		s.Companions = append(s.Companions, Companion{Name: name, Trigger: slices.Contains(triggers, name), Unsteady: !p.steady()})
+		s.Hazards = append(s.Hazards, g.hazards(p, own)...)
 	}
-	return s, nil
-}
-
-// IdleDependents returns the units that depend on the service and do not run, such as a worker that has died or a
-// timer's job. systemd knows only those that are enabled, or that another unit refers to.
-func (u Unit) IdleDependents(ctx context.Context) (names []string, err error) {
-	ctx, b, end := u.session(ctx)
-	defer end()
-	g := group{}
-	own, err := g.add(ctx, b, u.Name)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(g)) {
-		idle := g[name].stopped() || g[name].in("deactivating")
-		if idle && name != own.name() && strings.HasSuffix(name, ".service") {
-			names = append(names, name)
-		}
-	}
-	return names, nil
+	return s, related.err
 }
 
 // Again merges the current companions with those of an earlier stop, which may still be down. It drops units

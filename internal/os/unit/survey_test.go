@@ -23,18 +23,6 @@ func TestSurvey_Companions(t *testing.T) {
 	})
 }
 
-func TestIdleDependents(t *testing.T) {
-	fakehost.Run(t, func(h *fakehost.Host) {
-		h.Unit(app.Name, fakehost.Props{"RequiredBy": []string{"idle.service", "idle.target", "running.service"}})
-		h.Unit("idle.service", fakehost.Inactive)
-		h.Unit("idle.target", fakehost.Inactive)
-		h.Unit("running.service")
-		got, err := app.IdleDependents(h.Context())
-		h.Check(err)
-		fakehost.Equal(h, got, []string{"idle.service"})
-	})
-}
-
 func TestAgain_DropsUnitsThatCannotStart(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		h.Unit("manual")

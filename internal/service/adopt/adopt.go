@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -74,6 +75,9 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 	done.Notes = append(done.Notes, enableHelper(ctx, p.service)...)
 	if err := a.finish(done.Image); err != nil {
 		return Adopted{}, fmt.Errorf("finish the adoption of %s: %w: remove the cause, and %s", a.Name, err, a.AdoptAgain())
+	}
+	if held := a.RefuseAnyHold(); held != nil {
+		done.Notes = append(done.Notes, held.Error())
 	}
 	for _, file := range slices.Sorted(maps.Keys(deploy.Leftovers(a.Service, p.Manifest.Paths))) {
 		done.Notes = append(done.Notes, file+" holds files that the running service may still use, and is kept until Theseus restarts the service")
@@ -175,6 +179,9 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	if st.Intent != nil {
 		return done, interruptedSwitch(a.Service)
 	}
+	if err := a.checkHold(); err != nil {
+		return done, err
+	}
 	a.record = a.newRecord()
 	if a.Installs {
 		return a.install(ctx, st)
@@ -240,6 +247,22 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	}
 	notes := slices.Concat(hazards, doubts, filled, trial, holds.notes)
 	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: notes}, nil
+}
+
+// checkHold refuses an adoption that would part a hold from the records of its service, or replace the tree that the
+// way back needs. An adoption that only adds paths or changes keys leaves the service held.
+func (a adopter) checkHold() error {
+	if held := a.RefuseAnyHold(); held != nil {
+		if _, intact := a.intactTree(); !intact || a.Manifest.Unit != a.earlier.Unit {
+			return held
+		}
+		return nil
+	}
+	if a.Root == "" && a.Manifest.Unit != a.earlier.Unit && unit.HeldForData(a.Manifest.Unit) {
+		return host.Refused("%s is kept stopped for the migration of another service: "+
+			"adopt %s once that has ended; `theseus status` shows the next step", a.Manifest.Unit, a.Name)
+	}
+	return nil
 }
 
 func (a adopter) writeRecord() error {

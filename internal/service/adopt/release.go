@@ -56,8 +56,13 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	if err := attempt.CheckServiceIdle(ctx, s); err != nil {
 		return nil, err
 	}
-	if a, err := s.ReadAdoption(); err == nil && s.Held(a) { // release reports the error
-		return nil, s.RefuseHeld(a)
+	if err := s.RefuseAnyHold(); err != nil {
+		return nil, err
+	}
+	if a, err := s.ReadAdoption(); err == nil && a.Unit != "" && s.Root == "" { // release reports the error
+		if err := unit.EndTry(a.Unit); err != nil { // an operator may have ended an outage by hand
+			return nil, err
+		}
 	}
 	return release(ctx, s, false, nil)
 }

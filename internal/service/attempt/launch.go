@@ -64,6 +64,9 @@ func launchUnit(ctx context.Context, name string, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := unit.ExemptMigrations(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, controlWait/2)
 	defer cancel()
 	// With Delegate, the supervisor can kill every descendant of a command, and systemd leaves the unit alone when

@@ -18,14 +18,13 @@ import (
 // This file holds, stops and starts a service for an offline migration. Unlike a switch, no step resumes by itself after
 // a crash: only the cluster knows which version fits the data.
 
-// OutageStep does the steps of host.Outages, apart from the check. It is not interrupted when ctx ends.
-func OutageStep(ctx context.Context, l records.Local, name, image string, step host.OutageStep) (host.Result, error) {
+// OutageStep does the steps of host.Outages, apart from the check and the backup. A step that changes the host is not
+// interrupted when ctx ends.
+func OutageStep(ctx context.Context, l records.Local, name, image string, order host.OutageOrder) (host.Result, error) {
 	s := l.Service(name)
-	switch step {
-	case host.StepSurvey:
-		return host.Result{}, nil
-	case host.StepLook:
-		return look(ctx, s)
+	switch order.Step {
+	case host.StepSurvey, host.StepLook:
+		return observe(ctx, s, order)
 	case host.StepTry:
 		return try(ctx, l, name, image)
 	}
@@ -38,15 +37,31 @@ func OutageStep(ctx context.Context, l records.Local, name, image string, step h
 		return host.Result{}, err
 	}
 	ctx = context.WithoutCancel(ctx)
-	switch step {
+	switch order.Step {
 	case host.StepHold:
-		return host.Result{Failure: host.ErrorText(hold(ctx, s, &v, image, false))}, nil
+		return host.Result{Failure: host.ErrorText(hold(ctx, s, &v, image, order))}, nil
 	case host.StepStop, host.StepRecall:
-		return stopHeld(ctx, l, s, v, image, step == host.StepRecall)
+		return stopHeld(ctx, l, s, v, image, order)
 	case host.StepStart:
 		return start(ctx, l, s, v, image)
 	}
-	return host.Result{}, host.Refused("%.64q is not a step of an outage", step)
+	return host.Result{}, host.Refused("%.64q is not a step of an outage", order.Step)
+}
+
+// observe does the steps that change nothing, and so need no lock.
+func observe(ctx context.Context, s records.Service, order host.OutageOrder) (host.Result, error) {
+	v, err := s.View()
+	if err != nil {
+		return host.Result{}, err
+	}
+	if err := checkOutage(s, v); err != nil {
+		return host.Result{}, err
+	}
+	if order.Step == host.StepLook {
+		return look(ctx, s, v)
+	}
+	sv, err := surveyOutage(ctx, s, v, order.Services)
+	return host.Result{Findings: sv.findings}, err
 }
 
 func checkOutage(s records.Service, v records.View) error {
@@ -59,25 +74,63 @@ func checkOutage(s records.Service, v records.View) error {
 	return nil
 }
 
-// hold records the companions and the image to go back to, and keeps the units from starting.
-func hold(ctx context.Context, s records.Service, v *records.View, origin string, back bool) error {
+// hold records the members, the companions and the image to go back to, and keeps the members from starting.
+func hold(ctx context.Context, s records.Service, v *records.View, origin string, order host.OutageOrder) error {
 	if origin == v.Current.Image || origin == v.Kept {
 		v.Origin = origin
+	}
+	if !v.Stopped && !s.DataHold().Has("*") && order.Step != host.StepRecall {
+		v.Companions = nil // those of an earlier switch, which the start after a refusal must not revive
+	}
+	refusal := noteUnits(ctx, s, v, order)
+	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
+		return fmt.Errorf("record the hold of %s: %w", s.Name, err)
+	}
+	if refusal != nil {
+		return refusal
+	}
+	if err := s.DataHold().Place(ctx, records.UnitOf(v.Current.Manifest), v.Members); err != nil {
+		return err
+	}
+	if order.Step == host.StepHold { // the way back must not depend on it
+		return unit.ExemptMigrations()
+	}
+	return nil
+}
+
+// noteUnits brings the records of the units in v up to date. It returns an error if the hold must not be placed.
+func noteUnits(ctx context.Context, s records.Service, v *records.View, order host.OutageOrder) error {
+	if err := noteStart(ctx, s, v); err != nil {
+		return err
+	}
+	// The search loads every unit, which takes too long for the stop that follows the hold: the service is drained then.
+	followsHold := order.Step == host.StepStop && s.Held(v.Adoption) && !v.Stopped && v.Members.Own != ""
+	back := order.Step == host.StepRecall
+	if !followsHold {
+		sv, err := surveyOutage(ctx, s, *v, order.Services)
+		if err != nil {
+			return err
+		}
+		if err := sv.refusal(s.Name); err != nil && !back {
+			return err
+		}
+		v.Members = sv.members.With(s.DataHold().Units())
 	}
 	surveyed := *v
 	surveyed.Stopped = v.Stopped || s.DataHold().Has("*") // held companions no longer run, and must not be forgotten
 	if err := noteCompanions(ctx, s, &surveyed, records.Intent{Back: back}); err != nil {
 		return err
 	}
-	v.Companions = surveyed.Companions
-	v.Boot = records.BootID()
-	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
-		return fmt.Errorf("record the hold of %s: %w", s.Name, err)
+	companions, err := records.UnitOf(v.Current.Manifest).AddRunning(ctx, surveyed.Companions, v.Members)
+	if err != nil {
+		return err
 	}
-	return s.DataHold().Place(ctx, records.UnitOf(v.Current.Manifest), v.Companions)
+	v.Companions = companions
+	v.Boot = records.BootID()
+	return nil
 }
 
-// try starts a service with only the units that trigger it. It may convert its data for hours, so the switch lock is
+// try starts a service once, with only the units that it needs. It may convert its data for hours, so the switch lock is
 // free during the start, and an operator's rollback can stop it.
 func try(ctx context.Context, l records.Local, name, image string) (host.Result, error) {
 	s := l.Service(name)
@@ -85,43 +138,45 @@ func try(ctx context.Context, l records.Local, name, image string) (host.Result,
 	if err != nil {
 		return host.Result{}, err
 	}
-	var triggers []unit.Companion
-	var names []string
-	for _, c := range v.Companions {
-		if c.Trigger {
-			triggers = append(triggers, c)
-			names = append(names, c.Name)
-		}
+	w, failure, err := release(context.WithoutCancel(ctx), l, s, v, image)
+	u := unit.Unit{Name: v.Unit, Timeout: w.to.Manifest.StartLimit()}
+	if err == nil && failure == nil {
+		failure = s.DataHold().BeginTry(context.WithoutCancel(ctx), records.UnitOf(w.to.Manifest), v.Members)
 	}
-	w, failure, err := release(context.WithoutCancel(ctx), l, s, v, image, names)
 	unlock()
 	if err != nil || failure != nil {
 		return host.Result{Failure: host.ErrorText(failure)}, err
 	}
+	var needed []unit.Companion
+	for _, c := range v.Companions {
+		if c.Trigger || c.Early {
+			needed = append(needed, c)
+		}
+	}
 	// A stop that comes in between has placed the hold again, so this start then fails.
-	u := unit.Unit{Name: v.Unit, Timeout: w.to.Manifest.StartLimit()}
-	failure = u.Start(ctx, triggers)
+	failure = u.Try(ctx, needed)
 	return host.Result{Failure: host.ErrorText(failure)}, ctx.Err()
 }
 
 // start ends the hold, and starts a service with its companions.
 func start(ctx context.Context, l records.Local, s records.Service, v records.View, image string) (host.Result, error) {
-	w, failure, err := release(ctx, l, s, v, image, []string{"*"})
+	w, failure, err := release(ctx, l, s, v, image)
 	if err != nil || failure != nil {
 		return host.Result{Failure: host.ErrorText(failure)}, err
 	}
+	// If only the reload has failed, the service can still start.
+	endErr := s.DataHold().End(ctx, records.UnitOf(w.to.Manifest), v.Members)
 	// Another service of the package starts in its own step, from its own new tree.
 	w.companions = slices.DeleteFunc(w.companions, func(c unit.Companion) bool { return unit.HeldForData(c.Name) })
 	if failure = w.startUnit(ctx, w.to.Manifest); failure == nil {
 		DropLeftovers(s, v.Paths)
 	}
-	reloadErr := s.DataHold().Unload(ctx, records.UnitOf(w.to.Manifest))
-	return host.Result{Failure: host.ErrorText(errors.Join(failure, reloadErr))}, nil
+	return host.Result{Failure: host.ErrorText(errors.Join(endErr, failure))}, nil
 }
 
-// release points the link "current" at an image, and lets the service and the named companions start.
-func release(ctx context.Context, l records.Local, s records.Service, v records.View, image string,
-	companions []string) (w switcher, failure, err error) {
+// release points the link "current" at an image, and records the start before anything can make it.
+func release(ctx context.Context, l records.Local, s records.Service, v records.View,
+	image string) (w switcher, failure, err error) {
 	if err := checkOutage(s, v); err != nil {
 		return w, nil, err
 	}
@@ -142,12 +197,12 @@ func release(ctx context.Context, l records.Local, s records.Service, v records.
 	}
 	v.Began, v.Boot = time.Now(), records.BootID()
 	v.Stopped = false
-	v.Stop = nil
+	v.Stop = records.Stop{Ended: "Theseus has started it"}
 	v.Failure, v.Killed = "", ""
 	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
 		return w, nil, fmt.Errorf("record the start of %s: %w", s.Name, err)
 	}
-	return w, s.DataHold().Lift(v.Unit, companions...), nil
+	return w, nil, nil
 }
 
 // relink changes the link "current" of a held service. At every point, the state keeps the tree that a rollback needs.

@@ -30,28 +30,34 @@ func Stop(ctx context.Context, l records.Local, name string) (host.Result, error
 	if v.Intent != nil {
 		return host.Result{}, unfinishedSwitch(name)
 	}
-	return stop(ctx, l, s, v, l.Root == "" && undoIsDue())
+	back := l.Root == "" && undoIsDue()
+	if err := noteCompanions(ctx, s, &v, records.Intent{Back: back}); err != nil {
+		return host.Result{Failure: err.Error()}, nil
+	}
+	w, err := recordStop(l, s, &v, back)
+	if err != nil {
+		return host.Result{}, err
+	}
+	return w.stopOnly(context.WithoutCancel(ctx), w.stop), nil
 }
 
 func unfinishedSwitch(name string) error {
 	return model.Problemf(model.Conflict, "an interrupted restart of %s is not finished yet", name)
 }
 
-// stop records the stop of a service, and stops it. back is as in a switch. The caller holds the switch lock.
-func stop(ctx context.Context, l records.Local, s records.Service, v records.View, back bool) (host.Result, error) {
+// recordStop records that a service is about to be stopped. back is as in a switch. The caller holds the switch lock.
+func recordStop(l records.Local, s records.Service, v *records.View, back bool) (switcher, error) {
 	r, err := instance.NewRunner(s, v.RunAs, l.Member)
 	if err != nil {
-		return host.Result{}, err
+		return switcher{}, err
 	}
-	if err := noteCompanions(ctx, s, &v, records.Intent{Back: back}); err != nil {
-		return host.Result{Failure: err.Error()}, nil
-	}
-	w := switcher{Service: s, Runner: r, from: v.Current, to: v.Current, companions: v.Companions, mayBeDown: v.Stopped || back, back: back}
+	w := switcher{Service: s, Runner: r, from: v.Current, to: v.Current, companions: v.Companions,
+		mayBeDown: v.Stopped || back, back: back}
 	v.Stopped, v.Began, v.Boot = true, time.Now(), records.BootID()
 	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
-		return host.Result{}, fmt.Errorf("record the stop of %s, which was not stopped: %w", s.Name, err)
+		return w, fmt.Errorf("record the stop of %s, which was not stopped: %w", s.Name, err)
 	}
-	return w.stopOnly(context.WithoutCancel(ctx)), nil
+	return w, nil
 }
 
 // undoIsDue reports whether the undo of a failed turn is about to reinstall. As in a rollback, neither a unit that the
@@ -66,9 +72,10 @@ func undoIsDue() bool {
 	return err == nil && staying < len(k.Packages) && !p.Begun()
 }
 
-func (w switcher) stopOnly(ctx context.Context) host.Result {
+// stopOnly calls stop, and judges its outcome.
+func (w switcher) stopOnly(ctx context.Context, stop func(context.Context) error) host.Result {
 	killedBefore, answersElsewhere := w.killed(ctx), w.timeHealthy(ctx)
-	if err := w.stop(ctx); err != nil {
+	if err := stop(ctx); err != nil {
 		return host.Result{Failure: err.Error()}
 	}
 	if answersElsewhere() {

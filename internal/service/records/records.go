@@ -82,14 +82,18 @@ type State struct {
 	Stopped    bool             `json:"stopped,omitempty"` // stopped by System.Stop, and not started since
 	// Origin is the image that ran before the last outage. An undo may lead back to it even after a corrected package.
 	Origin string `json:"origin,omitempty"`
-	Stop   *Stop  `json:"stop,omitempty"` // of an outage, until Theseus starts the service
+	// Members are the units that the last outage has held.
+	Members unit.Members `json:"members,omitzero"`
+	Stop    Stop         `json:"stop,omitzero"`
 }
 
-// Stop is a stop of an outage that has left no process.
+// Stop is the last stop of an outage that has left no process.
 type Stop struct {
-	ID   string `json:"id"` // see host.Result.Stop
-	Boot string `json:"boot"`
+	ID   string `json:"id,omitempty"` // see host.Result.Stop
+	Boot string `json:"boot,omitempty"`
 	unit.Standstill
+	// Ended replaces the other fields once something may have been started, and says why.
+	Ended string `json:"ended,omitempty"`
 }
 
 // Intent is a switch that has begun.
@@ -383,8 +387,20 @@ func (s Service) RefuseHeld(a Adoption) error {
 	if !s.Held(a) {
 		return nil
 	}
+	return s.heldError()
+}
+
+// RefuseAnyHold is RefuseHeld for any unit of the service, as while its first instance is tried.
+func (s Service) RefuseAnyHold() error {
+	if s.Root != "" || !s.DataHold().Has("*") {
+		return nil
+	}
+	return s.heldError()
+}
+
+func (s Service) heldError() error {
 	return host.Refused("%s is kept stopped, because its data may not fit its version: `theseus status` shows the next step; "+
-		"if the cluster is gone, restore the data and delete %s", s.Name, s.DataHold().File("*"))
+		"if the cluster is gone, restore the data, delete %s and run `systemctl daemon-reload`", s.Name, s.DataHold().File("*"))
 }
 
 // BootID identifies this boot of the host.

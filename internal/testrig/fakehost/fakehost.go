@@ -29,6 +29,8 @@ type Host struct {
 	units      map[string]Props
 	hooks      map[string]func() error
 	inhibitors []Inhibitor
+	starts     byte // counts the starts of all units
+	reloads    int
 }
 
 // Run runs a top-level test on a new host.

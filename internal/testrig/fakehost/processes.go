@@ -35,3 +35,9 @@ func (h *Host) Process(p Process) int {
 	}
 	return h.lastPID
 }
+
+// EndProcess removes a process from /proc and from the control group of its unit.
+func (h *Host) EndProcess(pid int, unit string) {
+	group := "/sys/fs/cgroup/" + unit + "/cgroup.procs"
+	h.Files(fmt.Sprint("-/proc/", pid), group+"="+strings.ReplaceAll(h.Read(group), fmt.Sprintln(pid), ""))
+}

@@ -23,6 +23,9 @@ const Socket = "/run/systemd/private"
 // Manager is the name under which Unit sets the properties of systemd itself.
 const Manager = "systemd1"
 
+// Unloaded is a Boolean property for a unit that systemd does not list, but loads from its file to answer a question.
+const Unloaded = "unloaded"
+
 // Props holds D-Bus values by the name of their property.
 type Props map[string]any
 
@@ -100,7 +103,7 @@ func (h *Host) Inhibit(what, mode string) {
 }
 
 func (h *Host) serveSystemd() {
-	h.Unit(Manager, Props{"SystemState": "running"})
+	h.Unit(Manager, Props{"SystemState": "running", "UnitPath": []string{unitDir}})
 	l, err := net.Listen("unix", Socket)
 	h.Check(errors.Join(err, os.Chmod(Socket, 0o666)))
 	h.Cleanup(func() { l.Close() })
@@ -156,8 +159,10 @@ func (h *Host) reply(m *dbus.Message) ([]any, error) {
 		if err := hook(); err != nil {
 			return nil, err
 		}
+	case verb == "Reload":
+		h.Reload()
 	case verb == "Start":
-		h.Unit(name, Props{"ActiveState": "active", "Job": Job{}})
+		h.Start(name)
 	case verb == "Stop", verb == "Kill":
 		h.Unit(name, Inactive, Props{"Job": Job{}})
 	}
@@ -189,11 +194,16 @@ func (h *Host) result(verb, name string, args []any) []any {
 		var running []systemd.UnitStatus
 		for _, name := range slices.Sorted(maps.Keys(h.units)) {
 			state, wanted := h.units[name]["ActiveState"].(string), args[0].([]string)
-			matches := func(pattern string) bool { return strings.HasSuffix(name, strings.TrimPrefix(pattern, "*")) }
+			matches := func(pattern string) bool {
+				is, _ := filepath.Match(pattern, name)
+				return is && name != Manager && h.units[name][Unloaded] != true
+			}
 			inState := len(wanted) == 0 || state == "active" || slices.Contains(wanted, state)
 			if slices.ContainsFunc(args[1].([]string), matches) && inState {
 				job, _ := h.units[name]["Job"].(Job)
-				running = append(running, systemd.UnitStatus{Name: name, ActiveState: state, JobId: job.ID, Path: "/", JobPath: "/"})
+				sub, _ := h.units[name]["SubState"].(string)
+				running = append(running, systemd.UnitStatus{Name: name, ActiveState: state, SubState: sub, JobId: job.ID,
+					Path: "/", JobPath: "/"})
 			}
 		}
 		return []any{running}

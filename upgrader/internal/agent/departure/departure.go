@@ -56,6 +56,9 @@ func RestoreServices(ctx context.Context, c *local.Config) error {
 
 func owedTo(s host.Service, dir journal.Dir, whole journal.Host) (owed, error) {
 	j, err := dir.ReadService(s.Name)
+	if s.Held { // it cannot start, so it stays drained
+		return owed{Service: s}, err
+	}
 	started := j.AfterStart || slices.Contains(whole.Stopped, s.Name) || slices.Contains(whole.Started, s.Name)
 	return owed{Service: s, started: started, undrain: j.Undrain}, err
 }
@@ -69,6 +72,9 @@ func (o owed) start(ctx context.Context, c *local.Config) error {
 	}
 	if err := step.ResultError(c.System.Start(ctx, o.Name)); err != nil {
 		return fmt.Errorf("start %s: %w", o.Name, err)
+	}
+	if o.Held {
+		c.Log.Warn("a service stays stopped, because its data may not fit its version", "service", o.Name, "version", o.Version)
 	}
 	if !o.started {
 		return nil
