@@ -13,15 +13,16 @@ import (
 )
 
 // shopPackages are those of examples/shop, its database and its balancer.
-const shopPackages = "openssh-server,curl,gunicorn,python3-django,python3-psycopg2,postgresql,haproxy"
+const shopPackages = "openssh-server,curl,gunicorn,python3-django,python3-psycopg2,postgresql,haproxy,pgbouncer"
 
 // linkPostgreSQL does the work of PostgreSQL's generator, because a minimal host runs no generators.
 const linkPostgreSQL = `
 systemctl add-wants --quiet postgresql.service "postgresql@$(ls /etc/postgresql)-main.service"`
 
-// ShopRoot returns the files of a minimal Debian with Django, gunicorn, PostgreSQL and HAProxy. None starts at boot.
+// ShopRoot returns the files of a minimal Debian with Django, gunicorn, PostgreSQL, pgbouncer and HAProxy. None
+// starts at boot.
 func (b *Builder) ShopRoot(ctx context.Context) (string, error) {
-	return b.keptRoot("debian-shop-1", func(root string) error {
+	return b.keptRoot("debian-shop-2", func(root string) error {
 		if err := bootstrap(ctx, root, "--variant=minbase", "--include="+loginPackages+","+shopPackages); err != nil {
 			return err
 		}

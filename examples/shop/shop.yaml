@@ -13,8 +13,9 @@ healthy: curl -fsS http://127.0.0.1:8000/health
 drain: if [ -d /run/shop ]; then touch /run/shop/drained && sleep 2; fi
 undrain: rm -f /run/shop/drained
 
-# This logs in to the database. Otherwise a wrong password would look like a pending migration.
-check: $THESEUS_NEW/opt/shop/manage showmigrations
+# showmigrations logs in to the database, which `manage check` does not. Otherwise a wrong password would look like a
+# pending migration. The second command refuses a database that the undo could not restore.
+check: $THESEUS_NEW/opt/shop/manage showmigrations && $THESEUS_NEW/opt/shop/restore --check
 backup: pg_dump --format custom --file "$THESEUS_BACKUP/shop.dump"
 
 migrations:

@@ -18,4 +18,4 @@ class Command(BaseCommand):
         for migration in takewhile(lambda m: getattr(m, "expand", False), pending):
             if check:
                 raise CommandError(f"{migration} is pending")
-            call_command("migrate", migration.app_label, migration.name)
+            call_command("forward", migration.app_label, migration.name)
