@@ -21,6 +21,8 @@ var secretName = lazyregexp.New(`(?i)` + label + `$`)
 
 var systemPath = lazyregexp.New(`^/(?:etc|home|mnt|opt|run|srv|tmp|usr|var)/`)
 
+var unitInstance = lazyregexp.New(`^@[\w.-]*\.service(?:[^\w.:]|$)`)
+
 // rule replaces the matches of an expression.
 type rule struct {
 	*regexp.Regexp
@@ -45,7 +47,8 @@ var rules = sync.OnceValue(func() []rule {
 		{r(`((?i:password)\s+)'[^']*'`), keepFirst},                                          // SQL
 		{r(`(redis-cli\s(?:.*?\s)?-a\s+)` + value), keepFirst},                               // the password option of redis-cli
 		{r(`((?:(?:^|\s)-u\s*|(?i:user|username|login)[=\s]+)["']?[^\s:]+:)\S+`), keepFirst}, // name:password
-		{r(`(^|[^\w-])[A-Z2-7]{26}\b`), keepFirst},                                           // rand.Text: join tokens and generated passwords
+		{r(`((?:^|[\s="'(,;])[\w.%+-]+:)((?:[^/\s]|/[^/\s])\S*)(@\S+)`), maskLogin},
+		{r(`(^|[^\w-])[A-Z2-7]{26}\b`), keepFirst}, // rand.Text: join tokens and generated passwords
 		{r(`[\w+/-]{40,}={0,2}`), maskRandom},
 	}
 })
@@ -80,6 +83,15 @@ func maskURL(groups []string) string {
 		path += "?" + Mask
 	}
 	return scheme + login + host + path + rest[len(trimmed):]
+}
+
+// maskLogin masks the password of user:password@host. An image, an address and a unit can have the same form.
+func maskLogin(groups []string) string {
+	isImage := strings.HasPrefix(groups[3], "@sha256:")
+	if isImage || strings.HasSuffix(groups[1], "mailto:") || unitInstance.MatchString(groups[3]) {
+		return groups[0]
+	}
+	return groups[1] + Mask + groups[3]
 }
 
 // maskRandom masks a long word if its letters change case as often as they do in base64. Digests and paths

@@ -112,13 +112,15 @@ func (s *Scrubber) Field(name, value string) string {
 var jsonString = lazyregexp.New(`"(?:[^"\\]|\\.)*"`)
 
 // JSON masks the secrets in every string of a valid JSON document.
-func (s *Scrubber) JSON(document []byte) []byte {
+func (s *Scrubber) JSON(document []byte) []byte { return replaceStrings(document, s.Text) }
+
+func replaceStrings(document []byte, replace func(string) string) []byte {
 	return jsonString.ReplaceAllFunc(document, func(literal []byte) []byte {
 		var text string
 		if json.Unmarshal(literal, &text) != nil {
 			return []byte(`"` + Mask + `"`)
 		}
-		masked := s.Text(text)
+		masked := replace(text)
 		if masked == text {
 			return literal
 		}

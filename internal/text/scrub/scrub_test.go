@@ -20,6 +20,8 @@ func TestText_MasksSecretFormats(t *testing.T) {
 		{"join-token: abc", "join-token: ***"},
 		{`{"password":"a\"b","user":"x"}`, `{"password":***,"user":"x"}`},
 		{"mysql --password hunter2 db", "mysql --password *** db"},
+		{"+ migrate mysql 'app:p@ss/1@tcp(db:3306)/app' up", "+ migrate mysql 'app:***@tcp(db:3306)/app' up"},
+		{"app:hunter2@db.service.consul:5432", "app:***@db.service.consul:5432"},
 		{"requirepass hunter2", "requirepass ***"},
 		{"redis-cli -p 1 -a hunter2 ping", "redis-cli -p 1 -a *** ping"},
 		{"curl -u bob:hunter2 x", "curl -u bob:*** x"},
@@ -42,6 +44,7 @@ func TestText_MasksSecretFormats(t *testing.T) {
 func TestText_KeepsOrdinaryText(t *testing.T) {
 	for _, text := range []string{
 		"sha256:" + strings.Repeat("0a1b", 16), "https://n1.example.com:8092", "/var/lib/theseus/state/g12-ABCDEFGHIJKLMNOPQRSTUVWX27/records.db",
+		"pull nginx:1.27@sha256:0a1b", "n1:postgresql@15-main.service has failed", "write to mailto:ann@example.com",
 		"the initial password was changed; removing its file", "journalctl -u theseusd", "/home/JaneDoe/MyProjects/TheseusLab/PostHooks/LoadBalancer", "n2: post hook /etc/theseus/post: exit status 1",
 	} {
 		if got := New([]string{"", "n2", "1"}).Text(text); got != text {
