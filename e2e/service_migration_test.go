@@ -31,7 +31,7 @@ func (d sharedData) migrations() string {
   - name: add
     phase: expand
     check: none
-    run: echo add $(cat "$THESEUS_NEW/opt/kv/release" "$THESEUS_ROOT/opt/kv/release") >>%[1]s/journal
+    run: echo add $(cat "$THESEUS_NEW/opt/kv/release" "$THESEUS_OLD/opt/kv/release") >>%[1]s/journal
   - name: fill
     phase: migrate
     check: test -e %[1]s/filled

@@ -17,6 +17,8 @@ type Bounds struct {
 	Files  *Files              // files that it may access; nil means no restriction
 	User   *syscall.Credential // nil means this process's user
 	Limits *Limits             // nil means those of this process
+
+	Setting Setting // ignored with Limits
 }
 
 // Start starts cmd in a new process group and, if possible, in a new cgroup, which descendants cannot leave.
@@ -78,12 +80,15 @@ func (b Bounds) startRestricted(cmd *exec.Cmd) error {
 	if b.Limits != nil {
 		return b.startLimited(cmd)
 	}
+	if err := b.Setting.enter(); err != nil {
+		return err
+	}
 	if b.Files != nil {
 		if err := b.Files.restrict(); err != nil {
 			return err
 		}
 	}
-	return cmd.Start()
+	return b.Setting.start(cmd)
 }
 
 // onOwnThread calls f on a thread that exits when f returns. It avoids the main thread, which never exits.

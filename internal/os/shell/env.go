@@ -16,6 +16,16 @@ import (
 // Env is a list of KEY=value. If a key occurs twice, the later value wins.
 type Env []string
 
+// Get returns the value of a key, or "".
+func (e Env) Get(key string) (value string) {
+	for _, pair := range e {
+		if v, found := strings.CutPrefix(pair, key+"="); found {
+			value = v
+		}
+	}
+	return value
+}
+
 var validKey = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // ReadEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote

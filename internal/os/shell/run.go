@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,11 @@ type Command struct {
 	Env     Env
 	User    User
 	Timeout time.Duration
+	Setting child.Setting
+	// Hidden, if not nil, returns further secrets. It is called only if the command has failed with some output.
+	Hidden func() (Env, error)
+	// Private is set if receipts and notifications must not show the output. Failure then has it in scrub.Quote.
+	Private bool
 	// Wordy is set if the command's output is one message with a cause and a remedy. Failure then keeps more of it.
 	Wordy bool
 	// StdoutLimit is how many bytes of the standard output are kept; 0 is 16 KiB.
@@ -48,7 +54,7 @@ type Outcome struct {
 	CutOff bool
 	Code   int    // the exit status, unless NoAnswer is set
 	Stdout string // the end of the standard output, with secrets not masked
-	Stderr string // the end of the standard error, with secrets masked
+	Stderr string // after a failure, the end of the standard error, with secrets masked
 }
 
 // Err returns Failure as an error, or nil if the command succeeded.
@@ -77,7 +83,7 @@ func Run(ctx context.Context, c Command) Outcome {
 	limited, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	stdout, stderr, err := c.run(limited)
-	o := Outcome{Stdout: stdout.text, Stderr: c.Env.maskEnd(stderr)}
+	o := Outcome{Stdout: stdout.text}
 	var exit *exec.ExitError
 	switch {
 	case err == nil:
@@ -104,13 +110,33 @@ func Run(ctx context.Context, c Command) Outcome {
 	if c.Wordy {
 		length *= 3
 	}
-	if end := excerpt(scrub.Output(c.Env.maskEnd(stdout)+"\n"+o.Stderr), length); end != "" {
+	if stdout.text == "" && stderr.text == "" {
+		return o
+	}
+	secrets, err := c.secrets()
+	if err != nil {
+		o.Failure += " " + Withheld(err)
+		return o
+	}
+	o.Stderr = secrets.maskEnd(stderr)
+	if end := excerpt(scrub.Output(secrets.maskEnd(stdout)+"\n"+o.Stderr), length); end != "" {
 		if denied.MatchString(end) && c.User.Name != "" {
 			o.Failure += " as the user " + c.User.Name
+		}
+		if c.Private {
+			end = scrub.Quote(end)
 		}
 		o.Failure += ": " + end
 	}
 	return o
+}
+
+func (c Command) secrets() (Env, error) {
+	if c.Hidden == nil {
+		return c.Env, nil
+	}
+	hidden, err := c.Hidden()
+	return slices.Concat(hidden, c.Env), err
 }
 
 // bySignal reports whether a signal has ended sh, or the last program that sh ran. exit may be nil.
@@ -146,7 +172,7 @@ func (c Command) run(ctx context.Context) (stdout, stderr output, err error) {
 		cmd.Stderr = out.w
 	}
 	cmd.Env = append([]string{"PATH=" + cmp.Or(os.Getenv("PATH"), defaultPath), "HOME=" + cmp.Or(c.User.Home, "/"), "USER=" + c.User.Name}, c.Env...)
-	end, err := child.Start(cmd, child.Bounds{Grace: grace, User: c.User.credential})
+	end, err := child.Start(cmd, child.Bounds{Grace: grace, User: c.User.credential, Setting: c.Setting})
 	if err != nil {
 		return stdout, stderr, err
 	}

@@ -112,10 +112,6 @@ func (a *adopter) install(ctx context.Context, st records.State) (done Adopted, 
 	}
 	t := a.packaged
 	done = Adopted{Version: t.Manifest.Version, Image: t.Image, Installed: true, Notes: a.linkNotes(a.record.Links)}
-	// The check may need configuration that the host gets later, so its failure stops nothing.
-	if o := a.runner.Run(ctx, t.Manifest, manifest.Check, "THESEUS_NEW="+a.TreeDir(t.Image)); o.Failure != "" {
-		done.Notes = append(done.Notes, "warning: the service may not start: "+o.Failure)
-	}
 	if err := a.linkPaths(); err != nil {
 		return done, err
 	}
@@ -124,6 +120,10 @@ func (a *adopter) install(ctx context.Context, st records.State) (done Adopted, 
 			return done, host.Refused("%s was not installed, because %s has appeared meanwhile: move it away, or start "+
 				"the service and adopt it again", a.Name, a.Root+path)
 		}
+	}
+	// The check may need configuration that the host gets later, so its failure stops nothing.
+	if o := a.runner.Run(ctx, t.Manifest, manifest.Check, "THESEUS_NEW="+a.TreeDir(t.Image)); o.Failure != "" {
+		done.Notes = append(done.Notes, "warning: the service may not start: "+o.Failure)
 	}
 	if err := crash.Point("adopt-hold", func() error { return holds.apply(ctx) }); err != nil {
 		return done, err

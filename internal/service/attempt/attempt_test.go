@@ -128,8 +128,8 @@ func TestOutput_CauseOfFailure(t *testing.T) {
 	for printed, want := range map[string]string{
 		"":                             failed,
 		"progress 1 20\nprogress 2 20": failed,
-		"disk full\nprogress 2 20":     failed + ": disk full",
-		"Traceback:\ndb.DataError: division by zero\nLINE 1: x\n  ^": failed + ": db.DataError: division by zero",
+		"disk full\nprogress 2 20":     failed + ": «disk full»",
+		"Traceback:\ndb.DataError: division by zero\nLINE 1: x\n  ^": failed + ": «db.DataError: division by zero»",
 	} {
 		o := newOutput(nil)
 		o.Write([]byte("ERROR of the check\n"))

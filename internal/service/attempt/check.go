@@ -23,7 +23,7 @@ func Check(ctx context.Context, l records.Local, service, image, migration strin
 		return host.Result{Pending: true, NoCheck: true}, nil
 	}
 	a := c.ask(func(name, line string, limit time.Duration) shell.Outcome {
-		return c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Env: c.env})
+		return c.stream.Run(ctx, shell.Command{Name: name, Line: line, Timeout: limit, Env: c.env, Private: true})
 	})
 	if a.failure == "" || a.pending {
 		return host.Result{Pending: a.pending}, nil

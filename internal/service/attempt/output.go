@@ -128,7 +128,10 @@ func (o *output) withCause(failure string, from int64) string {
 		return failure
 	}
 	head, _, _ := strings.Cut(failure, ": ")
-	return strings.TrimSuffix(head+": "+shell.Excerpt(cause), ": ")
+	if cause == "" {
+		return head
+	}
+	return head + ": " + scrub.Quote(shell.Excerpt(cause))
 }
 
 func (o *output) lineCount() int64 {

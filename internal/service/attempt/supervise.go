@@ -104,8 +104,8 @@ func (p place) commands(ctx context.Context, o order) (commands, error) {
 	if err != nil {
 		return commands{}, err
 	}
-	c := commands{env: shell.Env{"THESEUS_NEW=" + p.FilesOf(tree)}}
-	c.migration = migration{Migration: m, ownCheck: tree.Manifest.Commands[manifest.Check], checkLimit: tree.Manifest.Timeout}
+	own := tree.Manifest
+	c := commands{migration: migration{Migration: m, ownCheck: own.Commands[manifest.Check], checkLimit: own.Timeout}}
 	if o.Backup != "" {
 		dir, err := backups.ForUndo(p.Service, o.Backup)
 		if err != nil {
@@ -121,7 +121,7 @@ func (p place) commands(ctx context.Context, o order) (commands, error) {
 	if err != nil {
 		return c, err
 	}
-	c.stream, err = runner.Stream(ctx, tree.Manifest)
+	c.stream, err = runner.Stream(ctx, tree)
 	return c, err
 }
 

@@ -46,6 +46,11 @@ func Inspect(ctx context.Context, l records.Local, name, image string) (in host.
 	for _, missing := range r.MissingPrograms(ctx, next.Manifest, s.FilesOf(next)) {
 		in.Add(pass.FindingCommands, model.Soft, missing, "install it, or correct the manifest")
 	}
+	found, err := r.MigrationFindings(ctx, next)
+	if err != nil {
+		return in, err
+	}
+	in.Findings = append(in.Findings, found...)
 	if err := compareProbes(ctx, r, v.Current.Manifest, next.Manifest); err != nil {
 		in.Add(pass.FindingCommands, model.Soft, err.Error(), "correct the manifest, unless that command works only with the new version")
 	}

@@ -104,6 +104,8 @@ func InstallOffer(ctx context.Context, l records.Local, o Offer) (err error) {
 		if needed {
 			defer os.RemoveAll(s.File(records.ScratchDir))
 			missing = append(missing, in)
+		} else if err := in.renewAlong(); err != nil {
+			return err
 		}
 	}
 	if len(missing) == 0 {
@@ -173,7 +175,8 @@ func RecordOf(proof staging.Proof, facts staging.Facts, name string) (records.Tr
 	if b.Platform != "" && b.Platform != here {
 		return records.Tree{}, host.Refused("%s %s is built for %s, but this host is %s: build the package from programs for %[4]s", name, b.Version, b.Platform, here)
 	}
-	return records.Tree{Image: b.Image, Manifest: m.Services[block], Debs: m.Services[block].Debs}, nil
+	return records.Tree{Image: b.Image, Manifest: m.Services[block], Debs: m.Services[block].Debs,
+		Along: otherImages(facts, name)}, nil
 }
 
 func install(ctx context.Context, o Offer, missing []installation) error {

@@ -56,7 +56,7 @@ func (r Runner) TryClients(ctx context.Context, m manifest.Service, checks clien
 		return clientcheck.Report{Unknown: "the recipe prints no list of checks: install the program theseus of this release"}
 	}
 	for i, c := range report.Checks {
-		report.Checks[i].Detail = r.mask(c.Detail)
+		report.Checks[i].Detail = r.show(ctx, m, c.Detail)
 	}
 	return report
 }

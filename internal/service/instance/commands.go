@@ -18,6 +18,8 @@ import (
 
 // Runner runs the commands of one service.
 type Runner struct {
+	service  records.Service
+	member   string
 	env      shell.Env      // the env file, and the variables that Theseus sets
 	fromUnit *seenVariables // for masking
 	user     shell.User
@@ -36,18 +38,32 @@ func NewRunner(s records.Service, runAs, member string) (r Runner, err error) {
 	if !r.user.Reachable() {
 		return r, host.Refused("the commands of %s run as the user %s: run this as root or as that user", s.Name, r.user.Name)
 	}
-	if r.env, err = shell.ReadEnv(s.EnvFile()); err != nil {
+	if r.env, err = ownEnv(s, member); err != nil {
 		return r, host.Refused("%s: %v", s.Name, err)
 	}
-	r.env = append(r.env, "THESEUS_ROOT="+s.Root, "THESEUS_MEMBER="+member, "THESEUS_SERVICE="+s.Name)
+	r.service = s
+	r.member = member
 	r.fromUnit = &seenVariables{}
 	return r, nil
+}
+
+// ownEnv returns the service's env file, and the variables that Theseus sets for every command.
+func ownEnv(s records.Service, member string) (shell.Env, error) {
+	env, err := shell.ReadEnv(s.EnvFile())
+	return append(env, "THESEUS_ROOT="+s.Root, "THESEUS_MEMBER="+member, "THESEUS_SERVICE="+s.Name), err
 }
 
 // Run runs a command of a manifest. A command that the manifest lacks succeeds.
 func (r Runner) Run(ctx context.Context, m manifest.Service, c manifest.Command, env ...string) shell.Outcome {
 	if m.Commands[c] == "" {
 		return shell.Outcome{}
+	}
+	if c == manifest.Check || c == manifest.Backup {
+		s, err := r.stream(ctx, m, nil, false)
+		if err != nil {
+			return notRun(string(c), err)
+		}
+		return s.runOwn(ctx, c, env...)
 	}
 	base, err := r.environment(ctx, m)
 	if err != nil {
@@ -58,7 +74,18 @@ func (r Runner) Run(ctx context.Context, m manifest.Service, c manifest.Command,
 	if slices.Contains(Probes, c) {
 		limit = m.ProbeLimit()
 	}
-	return RunCommand(ctx, m, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: limit})
+	command := shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: limit}
+	command.Hidden = func() (shell.Env, error) { return r.hidden(ctx, m) }
+	return RunCommand(ctx, m, command)
+}
+
+// check runs the check command of a tree, which sees that tree at the service's paths.
+func (r Runner) check(ctx context.Context, t records.Tree) shell.Outcome {
+	s, err := r.Stream(ctx, t)
+	if err != nil {
+		return notRun(string(manifest.Check), err)
+	}
+	return s.runOwn(ctx, manifest.Check)
 }
 
 // Own gives a file that this process has created to the user of the commands.
@@ -72,7 +99,7 @@ func (r Runner) runningVersion(ctx context.Context, m manifest.Service) (version
 	}
 	version, _, _ = strings.Cut(strings.TrimSpace(o.Stdout), "\n")
 	if version = strings.TrimSpace(version); !IsVersion(version) {
-		version, _, _ = strings.Cut(strings.TrimSpace(r.mask(o.Stdout)), "\n")
+		version, _, _ = strings.Cut(strings.TrimSpace(r.show(ctx, m, o.Stdout)), "\n")
 	}
 	return shell.Excerpt(version), nil
 }
@@ -105,17 +132,17 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 	if err != nil {
 		return result, err
 	}
-	switch c {
-	case manifest.Check:
-		env = []string{"THESEUS_NEW=" + s.FilesOf(t)}
-	case manifest.Drain:
-		if recipes.DrainsAtStop(t.Manifest) {
-			env = append(env, recipes.StopLaterKey+"=yes")
-		}
+	if c == manifest.Drain && recipes.DrainsAtStop(t.Manifest) {
+		env = append(env, recipes.StopLaterKey+"=yes")
 	}
-	o := r.Run(ctx, t.Manifest, c, env...)
+	var o shell.Outcome
+	if c == manifest.Check {
+		o = r.check(ctx, t)
+	} else {
+		o = r.Run(ctx, t.Manifest, c, env...)
+	}
 	if result.Failure = o.Failure; c == manifest.Rank && o.Failure == "" {
-		result.Rank, result.Failure = r.parseRank(o.Stdout)
+		result.Rank, result.Failure = r.parseRank(ctx, t.Manifest, o.Stdout)
 	}
 	result.Strands = o.Code == recipes.ExitStrands && recipes.OnlyCalls(t.Manifest, c)
 	if result.Failure != "" && errors.Is(ctx.Err(), context.Canceled) {
@@ -124,10 +151,11 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 	return result, err
 }
 
-func (r Runner) parseRank(output string) (rank int, failure string) {
+func (r Runner) parseRank(ctx context.Context, m manifest.Service, output string) (rank int, failure string) {
 	rank, err := strconv.Atoi(strings.TrimSpace(output))
 	if err != nil {
-		return 0, fmt.Sprintf("rank printed %.60q, which is not an integer: correct the manifest", strings.TrimSpace(r.mask(output)))
+		shown := strings.TrimSpace(r.show(ctx, m, output))
+		return 0, fmt.Sprintf("rank printed %.60q, which is not an integer: correct the manifest", shown)
 	}
 	return rank, ""
 }

@@ -20,5 +20,5 @@ func (r Runner) DrainWarnings(ctx context.Context, m manifest.Service) []string 
 	if o.Failure != "" {
 		return []string{"it is unknown whether the drain reaches the balancer: " + o.Failure}
 	}
-	return strings.FieldsFunc(r.mask(o.Stdout), func(c rune) bool { return c == '\n' })
+	return strings.FieldsFunc(r.show(ctx, m, o.Stdout), func(c rune) bool { return c == '\n' })
 }

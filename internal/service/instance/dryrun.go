@@ -87,7 +87,7 @@ func dryRun(ctx context.Context, s records.Service, m manifest.Service, runAs, m
 		}
 		began := time.Now()
 		o := r.Run(ctx, m, c, env...)
-		a := r.answer(c, o)
+		a := r.answer(ctx, m, c, o)
 		if a.Seconds = time.Since(began).Seconds(); slices.Contains(Probes, c) && !o.TimedOut && a.Seconds > m.ProbeLimit().Seconds()/2 {
 			d.Warnings = append(d.Warnings, fmt.Sprintf("%s takes over half of its time limit of %v: make the command quicker, or raise probe-timeout", c, m.ProbeLimit()))
 		}
@@ -132,10 +132,10 @@ func (d *DryRun) addCluster(ctx context.Context, r Runner, m manifest.Service) {
 }
 
 // answer interprets a command's outcome in the same way as an upgrade does.
-func (r Runner) answer(c manifest.Command, o shell.Outcome) Answer {
+func (r Runner) answer(ctx context.Context, m manifest.Service, c manifest.Command, o shell.Outcome) Answer {
 	first, _, _ := strings.Cut(strings.TrimSpace(o.Stdout), "\n")
 	first = strings.TrimSpace(first)
-	shown := shell.Excerpt(r.mask(first))
+	shown := shell.Excerpt(r.show(ctx, m, first))
 	_, notNumber := strconv.Atoi(first)
 	switch {
 	case c == manifest.Leader && o.Failure != "" && !o.NoAnswer:
@@ -159,5 +159,6 @@ func (r Runner) recipeSettings(ctx context.Context, m manifest.Service) []string
 		return nil
 	}
 	m.Commands = map[manifest.Command]string{manifest.Healthy: call + " " + recipes.Settings}
-	return strings.FieldsFunc(r.mask(r.Run(ctx, m, manifest.Healthy).Stdout), func(c rune) bool { return c == '\n' })
+	settings := r.show(ctx, m, r.Run(ctx, m, manifest.Healthy).Stdout)
+	return strings.FieldsFunc(settings, func(c rune) bool { return c == '\n' })
 }

@@ -25,7 +25,7 @@ func TestDryRun_Answers(t *testing.T) {
 		{manifest.Rank, shell.Outcome{Stdout: "3"}, true, "3"},
 		{manifest.Rank, shell.Outcome{Stdout: "text"}, false, `prints "text"`},
 	} {
-		if got := (Runner{}).answer(c.command, c.outcome); got.OK != c.ok || !strings.HasPrefix(got.Answer, c.want) {
+		if got := (Runner{}).answer(t.Context(), manifest.Service{}, c.command, c.outcome); got.OK != c.ok || !strings.HasPrefix(got.Answer, c.want) {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}

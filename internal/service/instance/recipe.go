@@ -144,9 +144,9 @@ func (r Runner) probeRecipe(ctx context.Context, m manifest.Service) (p host.Pro
 	o := r.Run(ctx, m, manifest.Healthy)
 	var answer recipes.Answer
 	if o.Failure == "" && json.Unmarshal([]byte(o.Stdout), &answer) != nil {
-		o.Failure = fmt.Sprintf("healthy printed %q: install the program theseus of this release", shell.Excerpt(r.mask(o.Stdout)))
+		o.Failure = fmt.Sprintf("healthy printed %q: install the program theseus of this release", shell.Excerpt(r.show(ctx, m, o.Stdout)))
 	} else if answer.Unhealthy != "" {
-		o.Failure = "healthy failed: " + r.mask(answer.Unhealthy)
+		o.Failure = "healthy failed: " + r.show(ctx, m, answer.Unhealthy)
 	}
 	p = host.Probe{Healthy: o.Failure == "", Reason: o.Failure, Version: shell.Excerpt(answer.Version), Leader: leads && answer.Leader}
 	p.Syncing = answer.Syncing

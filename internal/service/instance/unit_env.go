@@ -9,16 +9,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/records"
 )
 
-// This file gives a manifest's commands the environment of the service's unit, and masks its secrets.
+// This file gives a manifest's commands the environment of the service's unit.
 
 // environment returns the variables for a command of m. The service's env file overrides the unit's variables.
 // It asks systemd each time, because a start or an operator may have written the unit's files since the last command.
@@ -26,7 +24,7 @@ func (r Runner) environment(ctx context.Context, m manifest.Service) (shell.Env,
 	if !m.UnitEnvironment {
 		return slices.Clip(r.env), nil
 	}
-	u := unit.Unit{Name: m.Unit, Timeout: records.SystemdLimit}
+	u := unitNamed(m.Unit)
 	sources, err := u.Environment(ctx)
 	if err != nil {
 		return nil, err
@@ -132,48 +130,4 @@ func matches(pattern string) (paths []string) {
 		}
 	}
 	return paths
-}
-
-// seenVariables collects the unit's variables that commands were given. A nil one is empty, and stays so.
-type seenVariables struct {
-	mu  sync.Mutex
-	env shell.Env
-}
-
-func (s *seenVariables) add(env shell.Env) {
-	if s == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, pair := range env {
-		if !slices.Contains(s.env, pair) {
-			s.env = append(s.env, pair)
-		}
-	}
-}
-
-func (s *seenVariables) all() shell.Env {
-	if s == nil {
-		return nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.env)
-}
-
-// mask replaces the secrets that this runner's commands were given.
-func (r Runner) mask(text string) string {
-	return slices.Concat(r.fromUnit.all(), r.env).Mask(text)
-}
-
-// learnSecrets makes mask cover the secrets of a unit, whether or not the commands get them.
-func (r Runner) learnSecrets(ctx context.Context, u unit.Unit) error {
-	if !strings.HasSuffix(u.Name, ".service") {
-		return nil // a companion may be a socket or a target
-	}
-	sources, err := u.Environment(ctx)
-	env, _ := compile(sources) // a missing file is a common reason to quote the unit's log
-	r.fromUnit.add(env)
-	return err
 }

@@ -111,6 +111,8 @@ type Tree struct {
 	Manifest   manifest.Service `json:"manifest"`
 	Registered bool             `json:"-"`             // the record represents a registered service, which has no tree
 	Debs       manifest.Debs    `json:"debs,omitzero"` // the Debian packages that the files come from, if known
+	// Along has the images of the package's other services, by name.
+	Along map[string]string `json:"along,omitempty"`
 }
 
 // Service is the directory of one service.
