@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -107,6 +108,8 @@ func (s *Sender) send(ctx context.Context, r model.Receiver, n model.Notice) err
 		}
 		n = withCall(n, run, patching.Calls)
 	}
+	n.Text = scrub.WithoutQuotes(n.Text)
+	n.About.Reason = scrub.WithoutQuotes(n.About.Reason)
 	return s.Poster.Send(ctx, r, n)
 }
 

@@ -49,7 +49,7 @@ func TestWaiting_OneAlarmForAbsentHost(t *testing.T) {
 	first := waiting(p)
 	u.Wait.At, u.Wait.Passed = "2026-12-22T00:18:01Z", 18*time.Minute
 	second := waiting(p)
-	if len(first) != 1 || len(second) != 1 || first[0].ID != second[0].ID || !strings.Contains(textOf(p, u), "theseus host give-up n2") {
+	if len(first) != 1 || len(second) != 1 || first[0].ID != second[0].ID || !strings.Contains(mustText(p, u), "theseus host give-up n2") {
 		t.Errorf("got %+v, and then %+v", first, second)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -60,7 +61,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 			n.About.Member = row.ID
 		}
 		n.About.Service = row.Service
-		n.Text = revertedText(u, row, n.About.Member) + because(runview.CauseOf(n.About.Reason))
+		n.Text = revertedText(u, row, n.About.Member) + because(runview.CauseOf(scrub.WithoutQuotes(n.About.Reason)))
 		all = append(all, n)
 	}
 	return all

@@ -33,7 +33,7 @@ func TestDueNotices_FinalizeIsPending(t *testing.T) {
 		u := &model.Upgrade{ID: "u", Phase: model.PhaseFinished, Finalize: &model.Finalization{Done: []string{done}},
 			Archive: model.Archive{Service: "db", Services: []model.ServiceBuild{{Name: "db", Commands: []string{"finalize"}}}},
 			Members: []model.Progress{{ID: "1", Service: "db", Step: model.StepDone}}}
-		if text := textOf(ledger.Picture{Upgrade: u}, u); strings.Contains(text, "waits for the finalize command of db") != want {
+		if text := mustText(ledger.Picture{Upgrade: u}, u); strings.Contains(text, "waits for the finalize command of db") != want {
 			t.Errorf("with %q finalized: %s", done, text)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -26,17 +27,24 @@ func (s *Sender) withText(p ledger.Picture, n model.Notice) (model.Notice, error
 		p.LeftOut, err = ledger.ReadLeftOut(v, runs[i])
 		return err
 	})
-	n.Text = textOf(p, runs[i])
+	if err != nil {
+		return n, err
+	}
+	n.Text, err = textOf(p, runs[i])
 	return n, err
 }
 
-// textOf returns the summary of a run, which may be from the history.
-func textOf(p ledger.Picture, u *model.Upgrade) string {
+// textOf returns the summary of a run, which may be from the history. It quotes no output of a migration or a backup.
+func textOf(p ledger.Picture, u *model.Upgrade) (string, error) {
 	var run runview.Run
 	if slices.Contains(p.Runs(), u) {
 		run = report.View(p.For(u))
 	} else {
 		run = report.PastView(p, *u)
 	}
-	return runview.Summarize(run).Text() + "\nRun: " + target.Short(u.ID) + ", " + subject(u)
+	run, err := scrub.WithoutQuotesIn(run)
+	if err != nil {
+		return "", err
+	}
+	return runview.Summarize(run).Text() + "\nRun: " + target.Short(u.ID) + ", " + subject(u), nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/receiptfile"
@@ -55,7 +56,8 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	}
 	of := report.Summary(u, p.Members)
 	r.Number, r.Cluster, r.Upgrade = last.Number+1, p.Cluster.ID, of.ID
-	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
+	r.From, r.To, r.Archive, r.Outcome, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Completed
+	r.Final = scrub.WithoutQuotes(of.Final)
 	r.StagedBy, r.AskedBy, r.Staged, r.Started, r.Ended = of.By, of.AskedBy, of.Staged, of.Started, of.Ended
 	r.Forced, r.Service = u.Options.Force, u.Archive.Service
 	if !kind.StoresPackage(u.Archive) {
