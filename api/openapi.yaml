@@ -2699,8 +2699,11 @@ paths:
         - {$ref: "#/components/parameters/upgrade"}
         - name: ignore
           in: query
-          description: With `data`, no undo of an offline migration runs, because the data was restored by hand.
-          schema: {type: string, enum: [data]}
+          description: >-
+            The risks that the caller accepts after an offline migration, separated by commas. With `writes`, its undo may
+            drop the writes since the backup. With `backup`, it runs even without a copy of the data. With `data`, no undo
+            runs, because the data was restored by hand.
+          schema: {type: string, pattern: "^(writes|backup|data)(,(writes|backup|data))*$"}
       summary: Roll back all members to the previous version. Possible until the upgrade is completed.
       responses:
         "202": {$ref: "#/components/responses/profile"}

@@ -87,16 +87,20 @@ func (a *rolloutRoutes) rollback(_ http.Header, r *http.Request) (int, any, erro
 	if !ignores {
 		return a.steer(r, a.steering.Rollback)
 	}
-	after, able := a.steering.(restoredRollback)
-	if value != model.IgnoreData || !able {
-		return 0, nil, model.Problemf(model.Malformed, "ignore: a rollback cannot ignore %.64q: use %s, or leave it out", value, model.IgnoreData)
+	ignore, err := model.ParseRollbackIgnore(value)
+	if err != nil {
+		return 0, nil, err
 	}
-	return a.steer(r, after.RollbackRestored)
+	steering, able := a.steering.(ignoringRollback)
+	if !able {
+		return 0, nil, model.Problemf(model.Malformed, "ignore: this server's rollback ignores nothing: leave it out")
+	}
+	return a.steer(r, func(ctx context.Context, by string) error { return steering.RollbackIgnoring(ctx, by, ignore) })
 }
 
-// restoredRollback is the part of Steering that later releases have added.
-type restoredRollback interface {
-	RollbackRestored(ctx context.Context, by string) error
+// ignoringRollback is the part of Steering that later releases have added.
+type ignoringRollback interface {
+	RollbackIgnoring(ctx context.Context, by string, ignore []string) error
 }
 
 // steer calls ask and returns the tracking profile.

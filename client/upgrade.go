@@ -172,8 +172,17 @@ func (c *Client) Rollback(ctx context.Context) (Upgrade, error) { return c.steer
 
 // RollbackRestored is Rollback after the data of a service was restored by hand. No undo of a migration runs.
 func (c *Client) RollbackRestored(ctx context.Context) (Upgrade, error) {
-	query := url.Values{"ignore": {model.IgnoreData}}
-	return c.change(ctx, request{method: http.MethodPost, path: "system/upgrade/rollback", query: query})
+	return c.RollbackIgnoring(ctx, model.IgnoreData)
+}
+
+// RollbackIgnoring is Rollback with consent to some risks of an offline migration's undo, such as model.IgnoreWrites.
+// Upgrade.UndoRisks names those that a rollback needs.
+func (c *Client) RollbackIgnoring(ctx context.Context, risks ...string) (Upgrade, error) {
+	r := request{method: http.MethodPost, path: "system/upgrade/rollback"}
+	if len(risks) > 0 {
+		r.query = url.Values{"ignore": {strings.Join(risks, ",")}}
+	}
+	return c.change(ctx, r)
 }
 
 func (c *Client) steer(ctx context.Context, how string) (Upgrade, error) {
@@ -250,6 +259,10 @@ type Upgrade struct {
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// UndoWarning names the writes that a rollback may drop, after an offline migration.
 	UndoWarning string `json:"undo-warning,omitempty"`
+	// UndoRisks holds what a rollback must ignore; see Client.RollbackIgnoring.
+	UndoRisks []string `json:"undo-risks,omitempty"`
+	// RollbackCopies are the copies of a service's data that rollbacks have made before their undo, oldest first.
+	RollbackCopies []model.ServiceBackup `json:"rollback-copies,omitempty"`
 	// UnstageWarning says what becomes of an outage if its upgrade is unstaged.
 	UnstageWarning string `json:"unstage-warning,omitempty"`
 	// Restart marks a rolling restart of the service.

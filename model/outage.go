@@ -1,6 +1,9 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // DataCheck records that a run has asked the checks of its expand and offline migrations.
 type DataCheck struct {
@@ -26,6 +29,7 @@ const (
 // The stages on the way back, in their order.
 const (
 	OutageRecalling OutageStage = "recalling" // the instances of the new version stop
+	OutageCopying   OutageStage = "copying"   // the backup command saves the data that the undo will replace
 	OutageUndoing   OutageStage = "undoing"
 	OutageReturning OutageStage = "returning" // the old version starts
 	OutageReturned  OutageStage = "returned"
@@ -33,7 +37,7 @@ const (
 
 // Back reports whether a stage is on the way back.
 func (s OutageStage) Back() bool {
-	return slices.Contains([]OutageStage{OutageRecalling, OutageUndoing, OutageReturning, OutageReturned}, s)
+	return slices.Contains([]OutageStage{OutageRecalling, OutageCopying, OutageUndoing, OutageReturning, OutageReturned}, s)
 }
 
 // Outage is the time in which all instances of a service's cluster are stopped for its offline migrations. If it leaves
@@ -58,12 +62,29 @@ type Outage struct {
 	Begun []Conversion `json:"begun,omitempty"`
 	// Undone holds those whose undo has succeeded.
 	Undone []Conversion `json:"undone,omitempty"`
-	// Served is set once a new instance may have taken writes, which an undo would drop.
+	// Served is set once anything of the service may have been started since the backup. An undo may then drop writes.
 	Served bool `json:"served,omitempty"`
 	// CutOff is set if an attempt was killed, until an operator acts. The database may still be at work.
 	CutOff bool `json:"cut-off,omitempty"`
 	// Restored is set if an operator has asked for a rollback without the undo commands.
 	Restored bool `json:"restored,omitempty"`
+
+	// Observed is set from protocol level 13 on. The hosts then report on starts, and a copy precedes the undo.
+	Observed bool `json:"observed,omitempty" level:"13"`
+	// Started is a host's reason for Served, if Theseus has not started an instance itself.
+	Started string `json:"started,omitempty" level:"13"`
+	// Ignore holds the IgnoreWrites and IgnoreBackup of the present rollback.
+	Ignore []string `json:"ignore,omitempty" level:"13"`
+	// Found holds the migrations that had work to do on the data of the backup. They must have it again after the undo.
+	Found []Conversion `json:"found,omitempty" level:"13"`
+	// Copies holds the copies of all rollbacks, oldest first.
+	Copies []ServiceBackup `json:"copies,omitempty" level:"13"`
+	// Unknown is set if an instance was held by an outage that is not on record, as after a restore of Theseus.
+	Unknown bool `json:"unknown,omitempty" level:"13"`
+	// Outdated is set once all instances have been healthy on the old version again. The next run makes a new backup.
+	Outdated bool `json:"outdated,omitempty" level:"13"`
+	// Stranded names the hosts that stay held after the way back, because they lack the old version.
+	Stranded []string `json:"stranded,omitempty" level:"13"`
 }
 
 // Conversion is one migration on the data of one cluster.
@@ -79,7 +100,7 @@ type OutageInstance struct {
 	Service string `json:"service"`
 	Cluster string `json:"cluster,omitempty"`
 	From    string `json:"from"`   // the version before the first offline migration
-	Origin  string `json:"origin"` // the image of that version
+	Origin  string `json:"origin"` // the image of that version; "" if the host has never had it
 	Target  string `json:"target"` // the image of the new version
 
 	// Converts is set if this run converts its data. Spared is set if it serves on, and gets an ordinary turn.
@@ -92,10 +113,36 @@ type OutageInstance struct {
 	Backup  string `json:"backup,omitempty"`  // a directory on its host
 	SavedAt string `json:"saved-at,omitempty"`
 	Failure string `json:"failure,omitempty"` // in the present stage
+
+	// Stop is the host's ID of its last stop. The host gives another one if anything may have been started since.
+	Stop string `json:"stop,omitempty" level:"13"`
+	// Doubtful is set if the command of Backup would also have succeeded after a failure of one of its parts.
+	Doubtful bool `json:"doubtful,omitempty" level:"13"`
+	Copied   bool `json:"copied,omitempty" level:"13"` // its host has made the copy of the present rollback, or has tried to
 }
 
-// IgnoreData is an operator's word for a rollback that the data fits the old version, as after a restore by hand.
-const IgnoreData = "data"
+// The risks that an operator may accept for a rollback.
+const (
+	// IgnoreData says that the data fits the old version, as after a restore by hand. No undo runs.
+	IgnoreData = "data"
+	// IgnoreWrites lets the undo drop the writes since the backup.
+	IgnoreWrites = "writes"
+	// IgnoreBackup lets the undo run without a copy of the data.
+	IgnoreBackup = "backup"
+)
+
+// ParseRollbackIgnore returns the risks in a list with commas.
+func ParseRollbackIgnore(list string) ([]string, error) {
+	all := strings.Split(list, ",")
+	for _, risk := range all {
+		if risk != IgnoreData && risk != IgnoreWrites && risk != IgnoreBackup {
+			return nil, Problemf(Malformed, "a rollback cannot ignore %.64q: use %s, %s or %s",
+				risk, IgnoreWrites, IgnoreBackup, IgnoreData)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all), nil
+}
 
 // Active reports whether the outage has begun, and goes on by itself. o may be nil, as in the other methods.
 func (o *Outage) Active() bool {
@@ -104,7 +151,7 @@ func (o *Outage) Active() bool {
 }
 
 // Converted reports whether the data may no longer fit the old version.
-func (o *Outage) Converted() bool { return o != nil && len(o.Begun) > 0 }
+func (o *Outage) Converted() bool { return o != nil && (len(o.Begun) > 0 || o.Unknown) }
 
 // Holds reports whether a host may keep an instance from starting.
 func (o *Outage) Holds() bool {
@@ -156,3 +203,17 @@ func (o *Outage) Instance(member, service string) *OutageInstance {
 
 // FindingOutage names the announcement of an outage, and the obstacles to one.
 const FindingOutage = "outage"
+
+// DataHold describes an instance that its host keeps from starting, because its version may not fit the data.
+type DataHold struct {
+	// Origin is the image that ran before the outage, and From its version. Both are "" if no outage has placed the hold.
+	Origin string `json:"origin,omitempty"`
+	From   string `json:"from,omitempty"`
+}
+
+// DataPoint is the latest point of no return that a migration has set for the data of one cluster.
+type DataPoint struct {
+	Service string `json:"service"`
+	Cluster string `json:"cluster,omitempty"`
+	Version string `json:"version"` // the lowest one that is known to fit the data
+}

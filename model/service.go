@@ -128,6 +128,8 @@ type Instance struct {
 	// Fronts names the host's services whose clients come through this one.
 	Fronts []string `json:"fronts,omitempty" level:"11"`
 
+	Hold *DataHold `json:"hold,omitempty" level:"13"` // nil unless the host keeps the instance from starting
+
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
 	// MaxUnavailable is that manifest's max-unavailable, for restarts.

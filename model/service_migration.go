@@ -25,6 +25,8 @@ type MigrationTarget struct {
 	Hosts   []string `json:"hosts"`             // member IDs
 	Checked bool     `json:"checked,omitempty"` // the migration's check has just found work here
 	Backup  string   `json:"backup,omitempty"`  // the directory that an undo gets; only one host has it
+	// Ran is set once an attempt has succeeded here. The cluster is done when the checks of its hosts confirm that.
+	Ran bool `json:"ran,omitempty" level:"13"`
 }
 
 // AttemptFailure describes why an attempt did not migrate the data.
@@ -71,7 +73,8 @@ type ServiceData struct {
 	Attempts []Attempt       `json:"attempts,omitempty"`
 	Owed     []OwedMigration `json:"owed,omitempty"`
 	// Outages holds those that unstaged upgrades have left unfinished. The next package of that name takes its own over.
-	Outages []Outage `json:"outages,omitempty"`
+	Outages []Outage    `json:"outages,omitempty"`
+	Points  []DataPoint `json:"points,omitempty" level:"13"`
 }
 
 // Barring returns the open attempt that may work on the data of a job, or nil. It may be the job's own.

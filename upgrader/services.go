@@ -40,7 +40,7 @@ func (u *Upgrader) openServices() {
 			return manager.Builds(ctx).Sources()
 		},
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
-	u.migrator = services.NewMigrator(u.agent.Services.Config, calls)
+	u.migrator = services.NewMigrator(u.agent.Services, calls)
 	u.pruner = services.NewPruner(u.agent.Services.Config, calls)
 	u.keeper = services.NewKeeper(u.agent.Executor, calls)
 	u.Migrations.OnHosts = u.migrator.Migrate

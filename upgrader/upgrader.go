@@ -234,7 +234,7 @@ func New(c Config) *Upgrader {
 		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.spaceRefusals, Completed: admitted.Completed, Log: c.Log})
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
-		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell, Ping: c.Cluster.Ping})
+		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell, Ping: c.Cluster.Ping, Started: u.agent.Services.Started})
 	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
 		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, PrometheusUptime: promquery.Uptime,
 		PrometheusReach: promquery.Examine, Peers: c.Cluster, Log: c.Log}

@@ -93,6 +93,10 @@ type Service struct {
 	Installed []string `json:"installed"`      // images of all completely unpacked trees
 	Switching bool     `json:"switching"`      // a switch was begun and has not ended
 	Held      bool     `json:"held,omitempty"` // Outages keeps it from starting
+	// Hold has the details of Held.
+	Hold model.DataHold `json:"hold,omitzero"`
+	// Migrations names the migrations of the current tree's manifest.
+	Migrations []string `json:"migrations,omitempty"`
 	// Failure is why the last finished switch failed, or "".
 	Failure string `json:"failure,omitempty"`
 	// Killed says how the service was killed during that switch, or is "" if it stopped cleanly.

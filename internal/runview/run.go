@@ -62,6 +62,8 @@ type Run struct {
 	ToLabel        string                 `json:"to-label,omitzero"`
 	Point          *PointOfNoReturn       `json:"point-of-no-return,omitzero"`
 	UndoWarning    string                 `json:"undo-warning,omitzero"`
+	UndoRisks      []string               `json:"undo-risks,omitzero"`
+	RollbackCopies []model.ServiceBackup  `json:"rollback-copies,omitzero"`
 	UnstageWarning string                 `json:"unstage-warning,omitzero"`
 	// DataAfterRollback says what a rollback does to the changes of the migrations. It is empty until one has begun.
 	DataAfterRollback string                `json:"data-after-rollback,omitzero"`

@@ -236,6 +236,7 @@ func ofJobs() map[fsm.Op]rule {
 		fsm.OpOutageReport:     onlyBy(itself(func(c fsm.OutageReport) string { return c.Member })).upTo(dataLimit),
 		fsm.OpAttemptBegin:     onlyBy(leader()),
 		fsm.OpAttemptSilence:   onlyBy(leader()),
+		fsm.OpAttemptConfirm:   onlyBy(leader()),
 		fsm.OpAttemptReport:    onlyBy(itself(func(c fsm.AttemptReport) string { return c.Member })).upTo(dataLimit),
 		fsm.OpJobUndo:          onlyBy(leader()),
 		fsm.OpUpgradeRemigrate: by(everyMember()).upTo(outputLimit), // a user may ask for the completion

@@ -16,6 +16,7 @@ const (
 	OpAttemptBegin   Op = "attempt.begin"
 	OpAttemptReport  Op = "attempt.report"
 	OpAttemptSilence Op = "attempt.silence"
+	OpAttemptConfirm Op = "attempt.confirm"
 )
 
 // AttemptBegin asks a host for an attempt in the next cluster of a job. It comes from the runner of the given epoch.
@@ -51,11 +52,20 @@ type AttemptSilence struct {
 	Why string `json:"why"`
 }
 
+// AttemptConfirm says that the checks of all hosts confirm the last attempt of a job. It is otherwise like AttemptBegin.
+type AttemptConfirm struct {
+	Job     string `json:"job"`
+	Epoch   int    `json:"epoch"`
+	Cluster string `json:"cluster,omitempty"`
+	Note    string `json:"note"`
+}
+
 func attemptOps() map[Op]op {
 	return map[Op]op{
 		OpAttemptBegin:   with(beginAttempt, AttemptBegin{Job: "sample"}).from(DataLevel),
 		OpAttemptReport:  with(reportAttempt, AttemptReport{ID: "sample"}).from(DataLevel),
 		OpAttemptSilence: with(noteSilence, AttemptSilence{ID: "sample"}).from(DataLevel),
+		OpAttemptConfirm: with(confirmAttempt, AttemptConfirm{Job: "sample"}).from(WayBackLevel),
 	}
 }
 
@@ -74,6 +84,9 @@ func beginAttempt(e entry, c AttemptBegin) error {
 		return ErrConflict
 	}
 	if len(s.Clusters) == 0 || s.Clusters[0].Cluster != c.Cluster || !slices.Contains(s.Clusters[0].Hosts, c.Member) {
+		return ErrConflict
+	}
+	if s.Clusters[0].Ran {
 		return ErrConflict
 	}
 	estate, err := v.estate()
@@ -180,10 +193,25 @@ func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, unchang
 	if err := endConversion(e, a, failure, unchanged); err != nil {
 		return err
 	}
-	if failure == nil {
-		err = settleOwed(e, a)
-	} else if !failure.Retry {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
+	j, hasJob, err := serviceJobOf(e, a.Job)
+	if err != nil {
+		return err
+	}
+	// In an outage each host asks the checks before its own start, so that the first instance need not wait.
+	converts := hasJob && j.OfService().Stage == model.OutageMigrating
+	unconfirmed := b.confirmsAttempts && !converts
+	switch {
+	case failure == nil && !unconfirmed:
+		err = settleAttempt(e, a)
+	case failure != nil && !failure.Retry:
 		err = haltWaitingJobs(e, a, *failure)
+	}
+	if err == nil && b.observesOutages && hasJob && !unchanged {
+		err = passContractPoint(e, j, a.Cluster)
 	}
 	if err != nil {
 		return err
@@ -192,12 +220,17 @@ func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, unchang
 	err = changeJobOf(e, a, func(j *model.Job) error {
 		s := j.OfService()
 		s.Failure = failure
+		left := len(s.Clusters)
 		if failure == nil {
-			s.Clusters = s.Clusters[1:]
+			left--
+		}
+		if failure == nil && unconfirmed {
+			s.Clusters[0].Ran = true
+		} else if failure == nil {
+			s.Clusters = orNone(s.Clusters[1:])
 		}
 		switch {
-		case len(s.Clusters) == 0:
-			s.Clusters = nil // as after a round trip through JSON
+		case left == 0:
 		case s.Last:
 			j.State, j.Ended = model.JobCanceled, e.at
 		case failure == nil && a.Stop != "": // the request came too late for this cluster, and holds for the others
@@ -210,6 +243,44 @@ func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, unchang
 		return err
 	}
 	return noteInTranscript(e, ended, note)
+}
+
+// orNone returns nil for an empty list, as after a round trip through JSON.
+func orNone(all []model.MigrationTarget) []model.MigrationTarget {
+	if len(all) == 0 {
+		return nil
+	}
+	return all
+}
+
+// settleAttempt records that the data of an attempt is migrated, or that its migration is undone.
+func settleAttempt(e entry, a model.Attempt) error {
+	if a.Undo {
+		if err := noteUndone(e, a.Job, model.Conversion{Name: a.Name, Cluster: a.Cluster}); err != nil {
+			return err
+		}
+	}
+	return settleOwed(e, a)
+}
+
+func confirmAttempt(e entry, c AttemptConfirm) error {
+	var a model.Attempt
+	err := changeJob(e, c.Job, func(j *model.Job) error {
+		s := j.OfService()
+		if s == nil || j.Epoch != c.Epoch || j.State != model.JobRunning {
+			return ErrConflict
+		}
+		if len(s.Clusters) == 0 || s.Clusters[0].Cluster != c.Cluster || !s.Clusters[0].Ran {
+			return ErrConflict
+		}
+		s.Clusters = orNone(s.Clusters[1:])
+		a = model.Attempt{Job: j.ID, Name: j.Action, Service: s.Service, Cluster: c.Cluster, Undo: j.Migration.Undo}
+		return logJob(e, j, model.JobLineNote, c.Note)
+	})
+	if err != nil {
+		return err
+	}
+	return settleAttempt(e, a)
 }
 
 // haltWaitingJobs passes the failure of an attempt that was cut off to the other jobs that have waited for its end.
@@ -244,7 +315,7 @@ func giveUpAttempts(e entry, c HostRef) (some bool, err error) {
 		return false, err
 	}
 	for _, a := range d.Attempts {
-		if a.Member != c.Member {
+		if a.Member != c.Member || c.Answers {
 			continue
 		}
 		some = true

@@ -119,7 +119,10 @@ func reportMember(e entry, c MemberReport) error {
 			return ErrConflict
 		}
 	}
-	return putReported(e, c.Member)
+	if err := putReported(e, c.Member); err != nil {
+		return err
+	}
+	return settleOutages(e)
 }
 
 // removeMember deletes a member's record. It also removes the member from an upgrade's plan and turn, so that

@@ -56,7 +56,6 @@ func Features() []Feature {
 		{Name: "observer-waves", What: "max-unavailable in an upgrade of Theseus", Needs: OpTurnWave, Level: ServingLevel},
 		{Name: "migration-record", What: "the record of the migrations that the data has had",
 			Needs: OpJobMigrate, Level: DataLevel},
-		{Name: "service-migrations", What: "migrations in the packages of services", Needs: OpAttemptBegin,
-			Level: WayBackLevel},
+		{Name: "service-migrations", What: "migrations in the packages of services", Needs: OpAttemptConfirm},
 	}, nextFeatures()...)
 }

@@ -53,6 +53,8 @@ type HostRef struct {
 	Member string `json:"member"`
 	By     string `json:"by"`
 	Note   string `json:"note"`
+	// Answers is set if the host is known to run. Its attempts at migrations then stay open.
+	Answers bool `json:"answers,omitempty" level:"13"`
 }
 
 func hostOps() map[Op]op {

@@ -74,6 +74,10 @@ type behaviour struct {
 	recordsMigrations bool // see model.MigrationRecord
 	migratesServices  bool // see model.ServiceData
 	takesApprovals    bool // withholding a version takes its approvals back
+
+	// From level 13.
+	observesOutages  bool // see model.Outage.Observed and model.DataPoint
+	confirmsAttempts bool // see model.MigrationTarget.Ran
 }
 
 func behaviourAt(level int) behaviour {
@@ -101,6 +105,9 @@ func behaviourAt(level int) behaviour {
 		recordsMigrations: level >= DataLevel,
 		migratesServices:  level >= DataLevel,
 		takesApprovals:    level >= DataLevel,
+
+		observesOutages:  level >= WayBackLevel,
+		confirmsAttempts: level >= WayBackLevel,
 	}
 }
 

@@ -53,8 +53,15 @@ type OutageResult struct {
 	Held    bool   `json:"held,omitempty"`
 	Stopped bool   `json:"stopped,omitempty"`
 	Backup  string `json:"backup,omitempty"`
-	// Unserved is set if a first instance was not started, or has exited without ever answering.
+	// Unserved is set by release 1.7 if a first instance was not started, or has exited without ever answering.
 	Unserved bool `json:"unserved,omitempty"`
+
+	// Stop and Doubtful are as in model.OutageInstance. Started says why Stop is a new ID.
+	Stop     string `json:"stop,omitempty" level:"13"`
+	Started  string `json:"started,omitempty" level:"13"`
+	Doubtful bool   `json:"doubtful,omitempty" level:"13"`
+	// Copy is the directory of a rollback's copy.
+	Copy string `json:"copy,omitempty" level:"13"`
 }
 
 func outageOps() map[Op]op {
@@ -116,7 +123,7 @@ func moveOutage(e entry, c OutageMove) error {
 		if !outage.MayEnter(u, estate.Members, c.To, d.Attempting(u.Archive)) {
 			return ErrConflict
 		}
-		begins, turnsBack := !o.Active(), c.To != outage.Next(o) || o.Halted
+		begins, turnsBack := !o.Active(), c.To != outage.Next(u, estate.Members) || o.Halted
 		if c.To == model.OutageHolding && !mayTakeTurn(e, u) {
 			return ErrConflict
 		}
@@ -124,6 +131,11 @@ func moveOutage(e entry, c OutageMove) error {
 		u.Pass, u.Wait = "", model.Wait{}
 		if begins {
 			if err := takeHosts(e, u); err != nil {
+				return err
+			}
+		}
+		if c.To == model.OutageReturning {
+			if err := dropPointsAbove(e, o); err != nil {
 				return err
 			}
 		}
@@ -210,7 +222,7 @@ func reportLeftOutage(e entry, c OutageReport) error {
 			return err
 		}
 		if !outage.Unfinished(&d.Outages[i], estate.Members) {
-			d.Outages = slices.Delete(d.Outages, i, i+1)
+			closeLeftOutage(d, i, estate.Members)
 		}
 		return nil
 	})
@@ -229,12 +241,33 @@ func applyReport(e entry, o *model.Outage, c OutageReport) error {
 		in.Held, in.Stopped = r.Held, r.Stopped
 		if r.Backup != "" {
 			in.Backup, in.SavedAt = r.Backup, e.at
+			in.Doubtful = r.Doubtful
 		}
-		if o.Stage == model.OutageTrying && !r.Unserved {
-			o.Served = true
+		switch o.Stage {
+		case model.OutageTrying:
+			o.Served = o.Served || !r.Unserved
+		case model.OutageStopping, model.OutageRecalling:
+			if o.Observed {
+				outage.NoteStop(o, in, r.Stop, r.Started)
+			}
+		case model.OutageCopying:
+			if err := noteCopy(e, o, in, r.Copy); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// noteCopy records the copy of a rollback. path is "" if it has failed.
+func noteCopy(e entry, o *model.Outage, in *model.OutageInstance, path string) error {
+	in.Copied = true
+	if path == "" {
+		return nil
+	}
+	m, err := NewView(e.tx).Member(in.Member)
+	o.Copies = append(o.Copies, model.ServiceBackup{Service: in.Service, Member: m.Name, Path: path})
+	return err
 }
 
 // settleRow shows the result of an instance in the rows and the backups of its upgrade.

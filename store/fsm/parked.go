@@ -35,6 +35,9 @@ func park(e entry, u model.Upgrade) error {
 		if err := forgetDropped(e, &u); err != nil {
 			return err
 		}
+		if err := passPoints(e, &u); err != nil {
+			return err
+		}
 	}
 	if err := leaveMigrations(e, &u); err != nil {
 		return err

@@ -14,6 +14,8 @@ type UpgradeRollback struct {
 	Note string `json:"note"`
 	// Restored is the operator's word that the data of a service fits the old version, so that no undo runs.
 	Restored bool `json:"restored,omitempty" level:"12"`
+	// Ignore holds the risks of an undo that the operator accepts; see model.IgnoreWrites.
+	Ignore []string `json:"ignore,omitempty" level:"13"`
 }
 
 // UpgradeRevert begins the rollback: the members in Going have to be reverted.
@@ -62,7 +64,9 @@ func reversible(e entry, u *model.Upgrade) bool {
 
 func askRollback(e entry, c UpgradeRollback) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		askForUndo(e, u, c.Restored)
+		if err := askForUndo(e, u, c); err != nil {
+			return err
+		}
 		if !reversible(e, u) || u.Rollback != "" {
 			return ErrConflict
 		}

@@ -201,6 +201,9 @@ func markCompleted(e entry, id, note string) error {
 		if err := forgetDropped(e, u); err != nil {
 			return err
 		}
+		if err := passPoints(e, u); err != nil {
+			return err
+		}
 		return changeCluster(e, func(cluster *model.Cluster) error {
 			cluster.Forgive(u.Archive)
 			return nil

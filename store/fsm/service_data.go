@@ -26,7 +26,7 @@ func changeServiceData(e entry, change func(*model.ServiceData) error) error {
 	if err := change(&d); err != nil {
 		return err
 	}
-	if len(d.Attempts)+len(d.Owed)+len(d.Outages) == 0 {
+	if len(d.Attempts)+len(d.Owed)+len(d.Outages)+len(d.Points) == 0 {
 		return e.drop(bucketRecords, keyServiceData)
 	}
 	return e.put(bucketRecords, keyServiceData, d)

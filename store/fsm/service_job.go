@@ -162,6 +162,9 @@ func endServiceAttempts(e entry, j *model.Job) error {
 		j.State = model.JobWaiting
 	}
 	s := j.OfService()
+	if j.Error != "" && len(s.Clusters) > 0 {
+		s.Clusters[0].Ran = false // the checks have not confirmed it
+	}
 	if j.Error != "" && s.Failure != nil {
 		if !s.Failure.Retry || s.Stage != "" {
 			j.State = model.JobFailed

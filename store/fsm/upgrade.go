@@ -117,7 +117,9 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
 		if b.migratesServices && u.OfServices() {
 			u.Deferred = nil
-			restartOutage(u)
+			if err := restartOutage(e, u); err != nil {
+				return err
+			}
 			if !slices.Equal(u.Options.On, c.Options.On) { // other hosts may have other data
 				u.Migrated = nil
 			}

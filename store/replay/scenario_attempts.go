@@ -31,6 +31,7 @@ func scenarioAttempts(before int) []fsm.Command {
 		fsm.New(fsm.OpAttemptSilence, fsm.AttemptSilence{ID: attempt, Why: "drill"}),
 		fsm.New(fsm.OpAttemptReport, fsm.AttemptReport{ID: attempt, Member: "n1", Count: 1,
 			Lines: []string{"progress 1 1"}, Done: 1, Total: 1, Gone: true, Note: "migrated"}),
+		fsm.New(fsm.OpAttemptConfirm, fsm.AttemptConfirm{Job: job, Epoch: 1, Note: "confirmed"}),
 		fsm.New(fsm.OpJobEnd, fsm.JobEnd{ID: job, Epoch: 1, To: model.JobDone}),
 		fsm.New(fsm.OpJobMigrate, fsm.JobMigrate{Upgrade: id, Action: "fill", Phase: model.Migrate,
 			Deferred: &fsm.Deferral{Clusters: []string{""}}}),

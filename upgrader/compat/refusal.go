@@ -22,7 +22,8 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 	switch k := kind.OfArchive(a); {
 	case k.HasPasses:
 		left := func(o model.Outage) bool { return o.Package == a.Service && outage.Unfinished(&o, p.Members) }
-		return pass.Refusals(a, p.Members, slices.ContainsFunc(p.ServiceData.Outages, left))
+		held := outage.WithHolds(&model.Upgrade{Archive: a}, p.Members, nil) != nil
+		return pass.Refusals(a, p.Members, held || slices.ContainsFunc(p.ServiceData.Outages, left))
 	case !k.HasPackage: // it has no version
 		return nil
 	}

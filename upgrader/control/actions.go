@@ -31,7 +31,7 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 	offer(change(resumable), report.ResumeAction())
 	offer(change(pausable) && !up.Stop, report.PauseAction())
 	offer(rollout.HeldAtPoint(up) && !rollout.Resting(up) || change(completable) && nothingLeftBehind(p), report.CompleteAction(up))
-	offer(change(reversible) && (up.Phase != model.PhaseFailed || up.Back != model.BackDone && report.RanTarget(p) || up.Outage.BarsRollback()), report.RollbackAction(up))
+	offer(change(reversible) && (up.Phase != model.PhaseFailed || up.Back != model.BackDone && report.RanTarget(p) || up.Outage.BarsRollback()), report.RollbackAction(p))
 	offer(removable(p) == nil && !up.Stop, report.UnstageAction(up))
 	return all
 }

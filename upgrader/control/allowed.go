@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -110,13 +111,32 @@ func removable(p ledger.Picture) error {
 	if up.Rollback != "" && (up.Phase == model.PhaseFinished || up.Phase == model.PhaseFailed && up.Outage != nil) {
 		return report.RefuseRollingBack(up)
 	}
-	if up.OfServices() && pass.Unfinalized(up) == "" {
+	if step := completionStep(up); step != "" {
+		return model.Problemf(model.Conflict, "%s was not unstaged, because that would complete it and run %s: "+
+			"use `theseus system upgrade complete` first, or `theseus system upgrade rollback`", up.Archive.Title(), step)
+	}
+	if up.OfServices() {
 		return nil // its unfinished migrations stay on record as owed
 	}
 	if up.Phase == model.PhaseFinished && !up.Completed && rollout.Unsettled(up) && (hasLateMembers(p) || len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0) {
 		return report.RefuseInBetween(p, up, "it is deleted")
 	}
 	return nil
+}
+
+// completionStep names a command that the completion of a service's finished upgrade would run, or returns "".
+func completionStep(up *model.Upgrade) string {
+	if !up.OfServices() || up.Phase != model.PhaseFinished || up.Completed {
+		return ""
+	}
+	if service := pass.Unfinalized(up); service != "" {
+		return "the finalize command of " + service
+	}
+	unmigrated := len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 // its removal then only records what it owes
+	if contracts := rollout.Unfinished(up, model.Contract); len(contracts) > 0 && !unmigrated {
+		return "the contract migration " + strings.Join(contracts, ", ")
+	}
+	return ""
 }
 
 // hasLateMembers reports whether members have yet to catch up with a finished upgrade.

@@ -113,9 +113,7 @@ func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string
 	}
 	var r completeRequest
 	if !kind.Of(p.Upgrade).MovesCluster { // a service upgrade is kept on record (parked), so lagging hosts can catch up later
-		if pass.Unfinalized(p.Upgrade) == "" { // a finalize command may lock lagging hosts out, so with one pending the operator must name them
-			r.Without = behind(p)
-		}
+		r.Without = behind(p)
 	} else if hasLateMembers(p) {
 		return "", nil
 	}

@@ -2,8 +2,11 @@ package control
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -14,14 +17,13 @@ import (
 
 // Rollback returns all members to the previous version, unless the upgrade is completed. A repeated
 // call is not an error, and resumes a paused rollback.
-func (s *Service) Rollback(ctx context.Context, by string) error { return s.rollback(ctx, by, false) }
-
-// RollbackRestored is Rollback on an operator's word that a service's data fits its old version. No undo runs.
-func (s *Service) RollbackRestored(ctx context.Context, by string) error {
-	return s.rollback(ctx, by, true)
+func (s *Service) Rollback(ctx context.Context, by string) error {
+	return s.RollbackIgnoring(ctx, by, nil)
 }
 
-func (s *Service) rollback(ctx context.Context, by string, restored bool) error {
+// RollbackIgnoring is Rollback with the risks for a service's data that the operator accepts; see model.IgnoreWrites.
+func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []string) error {
+	restored := slices.Contains(ignore, model.IgnoreData)
 	p, err := s.current(ctx)
 	up := p.Upgrade
 	switch {
@@ -42,15 +44,47 @@ func (s *Service) rollback(ctx context.Context, by string, restored bool) error 
 	if err := s.refuseSilentHosts(ctx, p, restored); err != nil {
 		return err
 	}
+	if !restored {
+		if err := s.refuseRisks(ctx, p, ignore); err != nil {
+			return err
+		}
+	}
 	note := "rollback asked by " + by
 	if !kind.Of(up).MovesCluster {
 		note = "rollback of " + up.Archive.Title() + " asked by " + by
 	}
-	if restored {
-		note += ", with --ignore " + model.IgnoreData
+	if len(ignore) > 0 {
+		note += ", with --ignore " + strings.Join(ignore, ",")
 	}
 	c := fsm.UpgradeRollback{ID: up.ID, By: by, Note: note, Restored: restored}
+	if up.Outage.BarsRollback() && !restored {
+		c.Ignore = ignore
+	}
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeRollback, c), "rolled back")
+}
+
+// refuseRisks refuses a rollback whose undo may drop writes, or has no copy, unless the operator ignores that. The
+// records do not show a start by hand or a reboot, so the hosts are asked too.
+func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, ignore []string) error {
+	up := p.Upgrade
+	if !outage.Undoes(up.Outage) {
+		return nil
+	}
+	if p.Cluster.Level < fsm.WayBackLevel {
+		return model.Problemf(model.Conflict, "the undo needs protocol level %d, and the cluster is at %d: "+
+			"first complete an upgrade of every member to this release", fsm.WayBackLevel, p.Cluster.Level)
+	}
+	risks := outage.Risks(up, p.Members)
+	var started string
+	if !up.Outage.Active() && !slices.Contains(risks, model.IgnoreWrites) {
+		if started = s.Started(ctx, p); started != "" {
+			risks = append([]string{model.IgnoreWrites}, risks...)
+		}
+	}
+	if outage.Accepts(ignore, risks) {
+		return nil
+	}
+	return report.RefuseRisks(up, risks, started)
 }
 
 // refuseSilentHosts refuses a rollback that would stop the serving instances, and then wait for a host that is down.
@@ -61,7 +95,7 @@ func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, resto
 	}
 	needed := map[string]bool{}
 	for _, in := range o.Instances {
-		runsUndo := in.Backup != "" && o.Converted() && !restored
+		runsUndo := len(o.Begun) > 0 && !restored // before it, every host shows that its instance is stopped
 		needed[in.Member] = needed[in.Member] || !in.Stopped || runsUndo
 	}
 	silent := peer.Everyone(ctx, p.Only(needed).Without(s.Self.ID).Members, func(ctx context.Context, m model.Member) []string {
@@ -75,7 +109,7 @@ func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, resto
 	if len(silent) == 0 {
 		return nil
 	}
-	return model.Problemf(model.Conflict, "%s does not answer, and the rollback needs it to stop %s or to run the undo; "+
+	return model.Problemf(model.Conflict, "%s does not answer, and the rollback needs it to show that %s is stopped; "+
 		"nothing was stopped: start that host, or if it is gone for good, run `theseus system ha remove %s`",
 		natural.List(silent, 10), o.Package, silent[0])
 }

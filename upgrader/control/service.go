@@ -51,6 +51,8 @@ type Config struct {
 	Unwell func(context.Context, ledger.Picture) map[string]string
 	// Ping checks that a member answers. It is needed for the rollback of an offline migration.
 	Ping func(ctx context.Context, member string) error
+	// Started asks the hosts of a halted outage, and returns why its service may have run since the backup, or "".
+	Started func(context.Context, ledger.Picture) string
 }
 
 // Service handles operators' requests. It is safe for concurrent use.

@@ -104,10 +104,13 @@ func CompleteAction(up *model.Upgrade) Action {
 }
 
 // RollbackAction returns the action that reverts every member.
-func RollbackAction(up *model.Upgrade) Action {
+func RollbackAction(p ledger.Picture) Action {
+	up := p.Upgrade
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
-	if warning := outage.UndoWarning(up.Outage); warning != "" {
-		a = actionOf("rollback", "POST", "rollback", "all instances stop, and "+warning, "start")
+	if risks := undoRisks(p); len(risks) > 0 {
+		path := "rollback?ignore=" + strings.Join(risks, ",")
+		a = actionOf("rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up.Outage, risks), "start")
+		a.Command = outage.RollbackCommand(risks)
 	}
 	if rollout.Soaking(up) {
 		a.Until = SoaksUntil(up)

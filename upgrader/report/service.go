@@ -56,7 +56,7 @@ func passesOf(up *model.Upgrade, current string) (all []runview.Pass) {
 }
 
 // addPasses adds the details of an upgrade of services to its view.
-func addPasses(r *runview.Run, up *model.Upgrade) {
+func addPasses(r *runview.Run, members map[string]model.Member, up *model.Upgrade) {
 	r.Service = up.Archive.Service
 	r.Passes = passesOf(up, pass.Shown(up).Pass)
 	r.FromLabel, r.ToLabel = pass.Labels(up)
@@ -64,7 +64,11 @@ func addPasses(r *runview.Run, up *model.Upgrade) {
 	r.UnstageWarning = unstageWarning(up)
 	r.ServiceBackups = up.ServiceBackups
 	if !up.Completed {
-		r.UndoWarning = outage.UndoWarning(up.Outage)
+		r.UndoRisks = outage.Risks(up, members)
+		r.UndoWarning = outage.UndoWarning(up.Outage, r.UndoRisks)
+	}
+	if up.Outage != nil {
+		r.RollbackCopies = up.Outage.Copies
 	}
 }
 

@@ -1,7 +1,11 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/outage"
@@ -31,6 +35,7 @@ func outageText(p ledger.Picture) string {
 		model.OutageTrying:    "the first new instance of " + name + " to be healthy on " + hosts,
 		model.OutageStarting:  name + " to start and pass its probation on " + hosts,
 		model.OutageRecalling: "the new version of " + name + " to stop on " + hosts + "; it is down elsewhere",
+		model.OutageCopying:   "the copy of the data on " + hosts + ", before the undo; " + name + " is down",
 		model.OutageReturning: "the old version of " + name + " to start and pass its probation on " + hosts,
 	}[o.Stage]
 }
@@ -41,7 +46,7 @@ func outageWait(p ledger.Picture) *WaitingFor {
 	w := &WaitingFor{What: outageText(p), Since: o.Since, Choices: []string{"wait"}}
 	var back []string
 	if !o.Stage.Back() && !rollout.Resting(up) && RollbackPossible(p) && outage.Irreversible(up, p.Members) == "" {
-		back = []string{chooseUndo(up)}
+		back = []string{chooseUndo(p)}
 	}
 	if p.Job != nil {
 		attemptWait(p, w, append([]string{"theseus jobs cancel " + p.Job.ID + ": kills it; the service then stays down"}, back...))
@@ -77,8 +82,7 @@ func outageProgress(up *model.Upgrade, all []model.MigrationProgress) (what, sta
 	if !up.Outage.Converted() || !up.Outage.Halted {
 		return "", ""
 	}
-	what = fmt.Sprintf("%s has begun, so the data may no longer fit the old version: %s",
-		outage.Names(up.Outage.Begun), seeWaysOut)
+	what = fmt.Sprintf("%s, so the data may no longer fit the old version: %s", outage.Doubt(up.Outage), seeWaysOut)
 	if up.Phase == model.PhaseStaged {
 		return what, dataWaiting
 	}
@@ -104,13 +108,17 @@ func unstageWarning(up *model.Upgrade) string {
 	return ""
 }
 
+// undoRisks returns what a rollback must ignore, as far as the records show.
+func undoRisks(p ledger.Picture) []string { return outage.Risks(p.Upgrade, p.Members) }
+
 // chooseUndo returns the choice of a rollback, with its cost.
-func chooseUndo(up *model.Upgrade) string {
-	if warning := outage.UndoWarning(up.Outage); warning != "" {
-		return "theseus system upgrade rollback: " + warning
+func chooseUndo(p ledger.Picture) string {
+	up := p.Upgrade
+	if risks := undoRisks(p); len(risks) > 0 {
+		return outage.RollbackCommand(risks) + ": " + outage.UndoWarning(up.Outage, risks)
 	}
 	if up.Outage.Converted() {
-		return "theseus system upgrade rollback: the undo commands run, and the old version starts"
+		return "theseus system upgrade rollback: the data is copied, the undo commands run, and the old version starts"
 	}
 	return kind.ChoicesOf(up).Rollback
 }
@@ -131,13 +139,24 @@ func outageChoices(p ledger.Picture) []string {
 	if !RollbackPossible(p) {
 		return all
 	}
-	if outage.Irreversible(up, p.Members) == "" {
-		all = append(all, chooseUndo(up))
+	onlyStrays := !slices.ContainsFunc(up.Outage.Instances, func(in model.OutageInstance) bool { return in.Origin != "" })
+	if outage.Irreversible(up, p.Members) == "" && !onlyStrays {
+		all = append(all, chooseUndo(p))
+		all = append(all, chooseWithoutCopy(p)...)
 	}
-	if up.Outage.Converted() {
+	if up.Outage.Converted() || onlyStrays {
 		all = append(all, chooseRestored(p))
 	}
 	return all
+}
+
+// chooseWithoutCopy returns the choice that is left after a failed copy.
+func chooseWithoutCopy(p ledger.Picture) []string {
+	risks := undoRisks(p)
+	if p.Upgrade.Outage.Stage != model.OutageCopying || slices.Contains(risks, model.IgnoreBackup) {
+		return nil
+	}
+	return []string{outage.RollbackCommand(append(risks, model.IgnoreBackup)) + ": the undo runs even if the copy fails again"}
 }
 
 func chooseRestored(p ledger.Picture) string {
@@ -159,6 +178,43 @@ func RefuseUndo(p ledger.Picture) error {
 		runName(up), why, chooseRestored(p))
 }
 
+// RefuseRisks returns the error for a rollback that lacks the operator's consent. started is a host's reason, or "".
+func RefuseRisks(up *model.Upgrade, risks []string, started string) error {
+	text := runName(up) + " was not rolled back, because " + outage.UndoWarning(up.Outage, risks)
+	if saved := outage.SavedAt(up.Outage); !saved.IsZero() {
+		text += "; the backup is " + rollout.Span(max(time.Since(saved), time.Second).Round(time.Second)) + " old"
+	}
+	if started != "" {
+		text += "; " + started
+	}
+	return model.Problemf(model.Conflict, "%s; to accept that, run `%s`", text, outage.RollbackCommand(risks))
+}
+
+// holdIssues returns a finding for each instance that is held, or must be, and that no outage has.
+func holdIssues(p ledger.Picture) (all []model.Finding) {
+	outages := p.Outages()
+	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
+		for _, in := range p.Members[id].Services {
+			why := outage.Stray(id, in, outages, p.ServiceData.Points)
+			f := model.Finding{Name: model.FindingMigrations, Member: p.Members[id].Name, Service: in.Service,
+				Remedy: "upgrade it with a package that fits the data: `theseus system upgrade FILE`"}
+			switch {
+			case outage.Covers(outages, id, in.Service), in.Hold == nil && why == "":
+				continue
+			case in.Hold == nil:
+				f.What = in.Service + " must be stopped, because " + why
+			case in.Hold.Origin != "":
+				f.What = in.Service + " is kept from starting by an outage that is not on record, so its data is unknown"
+				f.Remedy = "stage a package of it; then " + seeWaysOut
+			default:
+				f.What = in.Service + " is kept from starting, because " + cmp.Or(why, "its version may not fit the data")
+			}
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
 // outageIssues returns a finding for each outage that keeps a service stopped, or its data in doubt.
 func outageIssues(p ledger.Picture) (all []model.Finding) {
 	add := func(o *model.Outage, remedy string) {
@@ -178,5 +234,5 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 			add(up.Outage, seeWaysOut)
 		}
 	}
-	return all
+	return append(all, holdIssues(p)...)
 }

@@ -48,7 +48,7 @@ func View(p ledger.Picture) runview.Run {
 	addCourse(&r, p)
 	addRequests(&r, p)
 	if kind.Of(up).HasPasses {
-		addPasses(&r, up)
+		addPasses(&r, p.Members, up)
 	}
 	if r.Hosts != nil {
 		addHosts(&r, p)

@@ -121,7 +121,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		w.Choices = slices.DeleteFunc(w.Choices, func(c string) bool { return c == choose.Rollback })
 	}
 	if i := slices.Index(w.Choices, choose.Rollback); i >= 0 {
-		w.Choices[i] = chooseUndo(up)
+		w.Choices[i] = chooseUndo(p)
 	}
 	return w
 }

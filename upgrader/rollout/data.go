@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -48,7 +47,7 @@ func (v Situation) due() string {
 }
 
 func expandDue(v Situation) bool {
-	unasked := outage.Possible(v.whole) && v.U.DataCheck == nil
+	unasked := AsksData(v.whole) && v.U.DataCheck == nil
 	return allChecked(v) && !unasked && !needsBackup(v) && v.due() != ""
 }
 

@@ -14,7 +14,7 @@ import (
 func ordinaryPhases() []phaseRow {
 	return []phaseRow{
 		{in(model.PhaseChecking), member, "its trial run is pending", trialRunPending, do(Check), ""},
-		{in(model.PhaseChecking), leader, "service: all checks passed, and the package has offline migrations", dataCheckDue, do(AskData), ""},
+		{in(model.PhaseChecking), leader, "service: all checks passed, and the package has expand or offline migrations", dataCheckDue, do(AskData), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and this run has no backup", ifMovesCluster(backupDue), do(BackUp), ""},
 		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ifPasses(makesBackup), do(BackUp), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and an expand migration is due", expandDue, migration, ""},

@@ -22,7 +22,7 @@ func outagePhases() []phaseRow {
 	all := []model.Phase{model.PhaseChecking, model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating,
 		model.PhaseFinished, model.PhaseFailed}
 	return []phaseRow{
-		{all, leader, "service: the outage must go back, and an operator has asked for that or no write can be lost",
+		{all, leader, "service: the outage must go back, and an operator has asked for that or nothing was started",
 			outageGoesBack, turnOutageBack, ""},
 		{all, leader, "service: the outage cannot go on, and cannot go back", outageIsStuck, haltOutage, model.PhaseFailed},
 		{all, leader, "service: all instances are stopped, and an offline migration or its undo is due",
@@ -39,9 +39,15 @@ func outagePhases() []phaseRow {
 // AskData is the effect that asks the checks of a service's migrations, and plans the outage.
 const AskData Effect = "ask the checks of the migrations whether the service must be stopped"
 
+// AsksData reports whether a run asks the checks of its migrations before it changes anything.
+func AsksData(u *model.Upgrade) bool {
+	expands := u.OfServices() && len(u.Archive.MigrationsOf(model.Expand)) > 0
+	return expands || outage.Possible(u)
+}
+
 // dataCheckDue reports whether the checks of the migrations must be asked: at the start, and again after expand.
 func dataCheckDue(v Situation) bool {
-	if !outage.Possible(v.whole) || !allChecked(v) || overdue(v) || Called(v) {
+	if !AsksData(v.whole) || !allChecked(v) || overdue(v) || Called(v) {
 		return false
 	}
 	c := v.U.DataCheck
@@ -50,7 +56,7 @@ func dataCheckDue(v Situation) bool {
 
 // DataChecked reports whether it is known if a run needs an outage.
 func DataChecked(u *model.Upgrade) bool {
-	return !outage.Possible(u) || u.DataCheck != nil && u.DataCheck.Final
+	return !AsksData(u) || u.DataCheck != nil && u.DataCheck.Final
 }
 
 // backsUpInOutage reports whether the backup is left to an outage, so that it has every write. One before expand is
@@ -94,7 +100,14 @@ func outageIsStuck(v Situation) bool {
 	if v.mustGoBack() {
 		return !outage.MayGoBack(v.whole, v.Members)
 	}
-	return inOutage(v) && v.stageFailure() != ""
+	return v.undoIsBarred() || v.stageFailure() != ""
+}
+
+// undoIsBarred reports whether the hosts have stopped for an undo, and have reported a start that nobody has accepted.
+func (v Situation) undoIsBarred() bool {
+	o := v.U.Outage
+	stopped := inOutage(v) && o.Stage == model.OutageRecalling && len(outage.Pending(o, v.Members)) == 0
+	return stopped && outage.Undoes(o) && !outage.MayGoBack(v.whole, v.Members)
 }
 
 // outageSilence is how long a host may be silent before an outage that has changed nothing starts the others again.
@@ -124,6 +137,9 @@ func (v Situation) stageFailure() string {
 			why = append(why, v.name(in.Member)+": did not answer for "+Span(outageSilence))
 		}
 	}
+	if o.Stage == model.OutageTrying && outage.AwaitsRemoved(o, v.Members) {
+		why = append(why, "the host of the first instance was removed during its start, which counts as cut off")
+	}
 	if ids := outage.Outsiders(v.whole, v.Members, o.Due); early && len(ids) > 0 {
 		why = append(why, Names(ids, v.Members)+" has adopted "+o.Package+" since the start, and is not in the run")
 	}
@@ -146,14 +162,27 @@ func jobTitle(j model.Job) string {
 	return "the migration " + j.Action
 }
 
-// outageLimit is Limit for a stage of an outage. A host's work has at most four commands in a row.
+// outageLimit is Limit for a stage of an outage. A host's work has at most eight commands in a row, since a failed
+// check is asked again.
 func outageLimit(u *model.Upgrade) time.Duration {
-	healthWait, _ := time.ParseDuration(u.Options.More[model.OptionHealthWait]) // the start has checked it
-	limit := verifyingLimit + 4*timeouts(u) + 2*healthWait + u.Options.Probation
+	limit := verifyingLimit + 8*timeouts(u) + 3*healthWait(u) + u.Options.Probation
 	if u.Outage.Stage == model.OutageTrying {
 		limit += ConversionTime(u.Archive)
 	}
 	return limit
+}
+
+func healthWait(u *model.Upgrade) time.Duration {
+	d, _ := time.ParseDuration(u.Options.More[model.OptionHealthWait]) // the start has checked it
+	return d
+}
+
+// dataCheckTime returns the time that the checks of a run's migrations may add to its own checks.
+func dataCheckTime(u *model.Upgrade) time.Duration {
+	if !AsksData(u) {
+		return 0
+	}
+	return 4*timeouts(u) + healthWait(u)
 }
 
 // ConversionTime returns how long the first instance may take to convert its data at its start, or 0.
@@ -187,9 +216,16 @@ func turnOutageBack(v Situation) Action {
 // haltOutage fails the run. Its text has the outcome first, and the causes last.
 func haltOutage(v Situation) Action {
 	o := v.U.Outage
-	parts := []string{outage.Standing(o, v.Members), "it was not rolled back, because " + v.whyNotBack()}
-	if o.Active() && o.Stage.Back() {
+	parts := []string{outage.Standing(o, v.Members), "it was not rolled back, because " + outage.WhyNotUnasked(v.whole, v.Members)}
+	switch {
+	case !o.Active() || !o.Stage.Back() || v.undoIsBarred():
+	case o.Stage == model.OutageCopying:
+		parts[1] = "no undo has run, because the data could not be copied first"
+	default:
 		parts[1] = "the return to the old version did not succeed"
+	}
+	if copies := outage.Copies(o); copies != "" {
+		parts = append(parts, "the copy from before the undo is "+copies)
 	}
 	if failure := v.stageFailure(); failure != "" {
 		parts = append(parts, "cause: "+failure)
@@ -199,19 +235,6 @@ func haltOutage(v Situation) Action {
 	}
 	final := strings.Join(parts, "; ")
 	return v.moveTo(model.PhaseFailed, final, string(model.PhaseFailed)+": "+final)
-}
-
-// whyNotBack returns the reason for a false outage.MayGoBack.
-func (v Situation) whyNotBack() string {
-	switch why := outage.Irreversible(v.whole, v.Members); {
-	case v.U.NoReturn != nil:
-		return v.U.NoReturn.Reason
-	case why != "":
-		return why
-	case v.U.Outage.CutOff:
-		return "the database may still be at work"
-	}
-	return "the new version may have taken writes"
 }
 
 // outagePrefix returns the outcome for a run that fails outside its outage, to go before the cause; or "".
@@ -225,17 +248,24 @@ func (v Situation) outagePrefix() string {
 // undoneSuffix says what a finished rollback has done to the data, or returns "".
 func (v Situation) undoneSuffix() string {
 	o := v.U.Outage
-	switch {
-	case o == nil || o.Stage != model.OutageReturned:
+	if o == nil || o.Stage != model.OutageReturned {
 		return ""
-	case o.Restored:
-		return ", without an undo"
-	case len(o.Undone) == 0:
-		return ", and no offline migration had begun"
-	case v.U.Asked == "":
-		return ", and the undo of " + outage.Names(o.Undone) + " has run; no new instance had answered"
 	}
-	return ", and the undo of " + outage.Names(o.Undone) + " has run"
+	text := ", and the undo of " + outage.Names(o.Undone) + " has run"
+	switch copies := outage.Copies(o); {
+	case o.Restored:
+		text = ", without an undo"
+	case len(o.Undone) == 0:
+		text = ", and no offline migration had begun"
+	case copies == "":
+		text += ", without a copy of the data"
+	default:
+		text += "; the data from before the undo is in " + copies
+	}
+	if len(o.Stranded) > 0 {
+		text += "; " + outage.StrandedText(o)
+	}
+	return text
 }
 
 func outageJobDue(v Situation) bool {
@@ -276,12 +306,15 @@ func passOutagePoint(v Situation) Action {
 
 func stageDone(v Situation) bool {
 	attempting := model.ServiceData{Attempts: v.OpenAttempts}.Attempting(v.whole.Archive)
-	return inOutage(v) && v.U.Job == "" && outage.MayEnter(v.whole, v.Members, outage.Next(v.U.Outage), attempting)
+	if !inOutage(v) || v.U.Job != "" {
+		return false
+	}
+	return outage.MayEnter(v.whole, v.Members, outage.Next(v.whole, v.Members), attempting)
 }
 
 func nextStage(v Situation) Action {
 	o := v.U.Outage
-	to, note := outage.Next(o), ""
+	to, note := outage.Next(v.whole, v.Members), ""
 	switch hosts := outage.Hosts(outage.Stopping(o), v.Members); to {
 	case model.OutageStopping:
 		note = fmt.Sprintf("the outage begins: %s stops on %s", o.Package, hosts)
@@ -302,12 +335,15 @@ func outageReturned(v Situation) bool {
 // PlanOutage returns the command that records the answers of the checks. expands is set if an expand migration has
 // work to do, and due holds the offline ones that have.
 func PlanOutage(u *model.Upgrade, members map[string]model.Member, expands bool, due []model.Conversion) Action {
-	c := fsm.OutagePlan{ID: u.ID, Run: u.Runs, Check: model.DataCheck{Final: !expands}}
-	if expands {
+	c := fsm.OutagePlan{ID: u.ID, Run: u.Runs, Check: model.DataCheck{Final: !expands || !outage.Possible(u)}}
+	if expands || !outage.Possible(u) {
 		return Action{Op: fsm.OpOutagePlan, Body: c}
 	}
 	if ids := outage.Outsiders(u, members, due); len(ids) > 0 {
 		return FailChecks(u, members, OutsidersText(u, ids, members)+"; include every host, and start again")
+	}
+	if len(due) == 0 && outage.MayBeRevert(u) && !slices.Contains(u.Options.Ignore, model.FindingMigrations) {
+		return FailChecks(u, members, outage.RevertDoubt(u.Outage)+"; if it fits, start with --ignore "+model.FindingMigrations)
 	}
 	c.Outage = outage.Plan(u, members, due)
 	switch {

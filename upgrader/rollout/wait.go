@@ -32,7 +32,8 @@ func Limit(u *model.Upgrade) time.Duration {
 		if kind.Of(u).TakesHost { // allow time for the downloads
 			return checkingLimit + u.Options.Await + u.Options.Deadline
 		}
-		return checkingLimit + u.Options.Await + longestStagger(u) + 3*timeouts(u) // allow time to unpack, check and back up
+		// Allow time to unpack, check and back up.
+		return checkingLimit + u.Options.Await + longestStagger(u) + 3*timeouts(u) + dataCheckTime(u)
 	case model.PhaseVerifying:
 		return verifyingLimit + longestStagger(u) + timeouts(u)
 	}

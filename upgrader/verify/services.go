@@ -29,6 +29,8 @@ type Services interface {
 type Hosts interface {
 	// Hazards returns the conditions that would prevent an instance's upgrade or restart.
 	Hazards(ctx context.Context, members map[string]model.Member, service string) []model.Finding
+	// Unmigrated asks the checks of a service's migrations on every host.
+	Unmigrated(ctx context.Context, members map[string]model.Member, service string) []model.Finding
 }
 
 // verifyServices verifies every adopted service. current is the recorded upgrade, or nil.
@@ -58,7 +60,10 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 				What: fmt.Sprintf("%s could not be probed: %v", name, peer.Silence(err)), Remedy: "check that theseusd runs there"})
 		}
 		if v.by.Hosts != nil {
-			for _, f := range v.by.Hosts.Hazards(ctx, v.Members, name) {
+			answering := maps.Clone(v.Members)
+			maps.DeleteFunc(answering, func(id string, _ model.Member) bool { return silent[id] != nil })
+			hazards := v.by.Hosts.Hazards(ctx, v.Members, name)
+			for _, f := range append(hazards, v.by.Hosts.Unmigrated(ctx, answering, name)...) {
 				f.Service = name
 				v.addFinding(f)
 			}

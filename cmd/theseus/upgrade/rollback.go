@@ -2,8 +2,9 @@ package upgrade
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,14 +23,20 @@ capabilities. The members are reverted to it with the same order, waves and
 checks as in the upgrade. Progress is printed until the rollback ends; the exit
 code is 0 when every member was reverted, 8 when one could not be.
 
-After an offline migration of a service, all instances stop and its undo runs.
-That may drop writes, so a terminal is asked first.`
-	ignore := c.Flags().String("ignore", "", "`data`: skip the undo, because you have restored the service's data by hand")
+After an offline migration of a service, all instances stop, the data is copied,
+and the migration's undo runs. If the service has been started since the backup,
+the undo may drop writes. A terminal is then asked first; elsewhere the rollback
+needs --ignore writes.`
+	ignoring := c.Flags().StringSlice("ignore", nil, "accept a `risk`: writes (the undo may drop them), "+
+		"backup (it runs even without a copy), or data (you have restored it, so no undo runs)")
 	cli.OwnVariable(c.Flags().Lookup("ignore"))
 	wait := cli.MaxWait(c.Flags())
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		if c.Flags().Changed("ignore") && *ignore != model.IgnoreData {
-			return cli.Usage(c, fmt.Errorf("a rollback cannot ignore %q: use --ignore %s, or leave it out", *ignore, model.IgnoreData))
+	c.RunE = func(c *cobra.Command, _ []string) (err error) {
+		var ignore []string
+		if c.Flags().Changed("ignore") {
+			if ignore, err = model.ParseRollbackIgnore(strings.Join(*ignoring, ",")); err != nil {
+				return cli.Usage(c, err)
+			}
 		}
 		return wait(c, func() error {
 			return a.With(c, func(api *client.Client) error {
@@ -38,14 +45,11 @@ That may drop writes, so a terminal is asked first.`
 					return err
 				}
 				api = api.ForUpgrade(before.Archive)
-				ask := api.RollbackRestored
-				if *ignore == "" {
-					ask = api.Rollback
-					if err := confirmUndo(a, c, before); err != nil {
-						return err
-					}
+				accepted, err := confirmUndo(a, c, before, ignore)
+				if err != nil {
+					return err
 				}
-				if _, err := ask(c.Context()); err != nil {
+				if _, err := api.RollbackIgnoring(c.Context(), accepted...); err != nil {
 					return err
 				}
 				return followRollback(a, c, api, before.Transcript)
@@ -55,20 +59,19 @@ That may drop writes, so a terminal is asked first.`
 	return c
 }
 
-// confirmUndo says which writes a rollback may drop, and asks a terminal whether to go on.
-func confirmUndo(a *cli.App, c *cobra.Command, u client.Upgrade) error {
-	if u.UndoWarning == "" || u.RollBack == model.BackAsked {
-		return nil
+// confirmUndo asks a terminal about the risks of an undo that the flag does not name, and returns all that are
+// accepted. Without a terminal the server refuses the request.
+func confirmUndo(a *cli.App, c *cobra.Command, u client.Upgrade, ignore []string) ([]string, error) {
+	open := slices.DeleteFunc(slices.Clone(u.UndoRisks), func(risk string) bool { return slices.Contains(ignore, risk) })
+	if len(open) == 0 || !a.InTerminal || slices.Contains(ignore, model.IgnoreData) || u.RollBack == model.BackAsked {
+		return ignore, nil
 	}
 	a.Tell(nil, "warning: %s", u.UndoWarning)
-	if !a.InTerminal {
-		return nil
-	}
 	yes, err := a.AskYes(c.Context(), "Stop "+u.Service+" and roll it back now?")
 	if err == nil && !yes {
-		return &Declined{"nothing was changed"}
+		err = &Declined{"nothing was changed"}
 	}
-	return err
+	return append(ignore, open...), err
 }
 
 // followRollback follows a rollback, skipping the transcript lines in before. An older server reports a requested

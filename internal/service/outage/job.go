@@ -45,6 +45,9 @@ func runTargets(up *model.Upgrade, members map[string]model.Member, m model.Migr
 		if due || !slices.ContainsFunc(c.Users, serves) {
 			first := m.Name == up.Archive.MigrationsOf(model.Offline)[0].Name // a later one may have lost its work since
 			c.Checked = due && first && up.Outage.Fresh
+			if own := undoTarget(up.Outage, members, m, c.Cluster); len(own.Hosts) > 0 {
+				c.Hosts = own.Hosts[:1] // its database is the one in the backup, even if the hosts have separate ones
+			}
 			all = append(all, c.MigrationTarget)
 		}
 	}
@@ -88,6 +91,9 @@ func undoTarget(o *model.Outage, members map[string]model.Member, m model.Migrat
 func Irreversible(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Outage == nil {
 		return ""
+	}
+	if up.Outage.Unknown {
+		return unknownData
 	}
 	for _, c := range up.Outage.Begun {
 		m := up.Archive.Migration(c.Name)

@@ -25,11 +25,13 @@ func Planned(up *model.Upgrade) bool {
 // Plan returns the outage for the migrations that are due, or nil if every instance can have an ordinary turn. It
 // continues the upgrade's earlier outage.
 func Plan(up *model.Upgrade, members map[string]model.Member, due []model.Conversion) *model.Outage {
-	o := &model.Outage{Package: up.Archive.Service, Run: up.RunID(), Stage: model.OutagePlanned, Due: due}
-	before := up.Outage
-	if before.BarsRollback() {
-		o.Begun, o.Served = before.Begun, before.Served
-		o.Instances = present(before.Instances, members)
+	o := &model.Outage{Package: up.Archive.Service, Run: up.RunID(), Stage: model.OutagePlanned, Due: due, Observed: true}
+	if up.Outage.BarsRollback() {
+		continueFrom(o, up.Outage, members)
+	}
+	if len(o.Begun) == 0 || o.Outdated {
+		DropBackups(o)
+		o.Found = due
 	}
 	for i := range o.Instances {
 		in := &o.Instances[i]
@@ -58,6 +60,50 @@ func Plan(up *model.Upgrade, members map[string]model.Member, due []model.Conver
 		return nil
 	}
 	return o
+}
+
+// continueFrom gives a new outage the instances and the state of the data that an earlier one has left.
+func continueFrom(o, before *model.Outage, members map[string]model.Member) {
+	o.Begun, o.Found = slices.Clone(before.Begun), slices.Clone(before.Found)
+	o.Served = before.Converted() && MayHaveServed(before, members)
+	o.Started, o.Copies = before.Started, before.Copies
+	o.Unknown, o.Outdated = before.Unknown, before.Outdated
+	o.Instances = present(before.Instances, members)
+	followClusters(o, members)
+}
+
+// followClusters gives the instances their present clusters, as after an operator has told separate databases apart.
+// A migration has begun in the database of the host that has run it.
+func followClusters(o *model.Outage, members map[string]model.Member) {
+	renamed := map[string]string{}
+	for _, in := range o.Instances {
+		if _, known := renamed[in.Cluster]; !known || hasBackup(in) {
+			renamed[in.Cluster] = members[in.Member].Instance(in.Service).Cluster
+		}
+	}
+	for _, list := range [][]model.Conversion{o.Begun, o.Found} {
+		for i, c := range list {
+			if name, known := renamed[c.Cluster]; known {
+				list[i].Cluster = name
+			}
+		}
+	}
+	for i, in := range o.Instances {
+		o.Instances[i].Cluster = members[in.Member].Instance(in.Service).Cluster
+	}
+}
+
+// MayBeRevert reports whether a package continues another one's outage. If its checks find no work, it may be a revert
+// of the code, which is older than the data.
+func MayBeRevert(up *model.Upgrade) bool {
+	if !up.Outage.Converted() {
+		return false
+	}
+	return slices.ContainsFunc(up.Outage.Instances, func(in model.OutageInstance) bool {
+		b := up.Archive.Build(in.Service)
+		ofOutage := in.Origin != ""
+		return b != nil && ofOutage && b.Image != in.Target
+	})
 }
 
 // present returns the instances that the members still report.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -20,12 +19,25 @@ var following = map[model.OutageStage]model.OutageStage{
 	model.OutageStarting:  model.OutageUpgraded,
 
 	model.OutageRecalling: model.OutageUndoing,
+	model.OutageCopying:   model.OutageUndoing,
 	model.OutageUndoing:   model.OutageReturning,
 	model.OutageReturning: model.OutageReturned,
 }
 
-// Next returns the stage that follows a successful one.
-func Next(o *model.Outage) model.OutageStage { return following[o.Stage] }
+// Next returns the stage that follows a successful one. A stage is repeated if the host with its backup was removed.
+func Next(up *model.Upgrade, members map[string]model.Member) model.OutageStage {
+	o := up.Outage
+	switch {
+	case !o.Observed:
+	case o.Stage == model.OutageRecalling && Undoes(o):
+		return model.OutageCopying
+	case o.Stage == model.OutageBackingUp && slices.ContainsFunc(present(o.Instances, members), lacksBackup(up, members)):
+		return o.Stage
+	case o.Stage == model.OutageCopying && slices.ContainsFunc(present(o.Instances, members), lacksCopy(up, members)):
+		return o.Stage
+	}
+	return following[o.Stage]
+}
 
 // WayBack returns the first stage on the way back. Until a migration has begun or a new instance has started, the old
 // instances only have to start again.
@@ -47,6 +59,13 @@ func Pending(o *model.Outage, members map[string]model.Member) (all []model.Outa
 	return all
 }
 
+// AwaitsRemoved reports whether an instance has gone with its host before the report on the present stage.
+func AwaitsRemoved(o *model.Outage, members map[string]model.Member) bool {
+	return slices.ContainsFunc(o.Instances, func(in model.OutageInstance) bool {
+		return in.Pending && members[in.Member].Instance(in.Service) == nil
+	})
+}
+
 // Failed returns the instances that have failed in the present stage.
 func Failed(o *model.Outage) (all []model.OutageInstance) {
 	for _, in := range o.Instances {
@@ -55,25 +74,6 @@ func Failed(o *model.Outage) (all []model.OutageInstance) {
 		}
 	}
 	return all
-}
-
-// MayHaveServed reports whether a new instance may have taken writes. A first instance may, until its host reports.
-func MayHaveServed(o *model.Outage) bool {
-	return o.Served || o.Stage == model.OutageTrying && len(o.Awaited()) > 0
-}
-
-// MayGoBack reports whether an outage can take the way back: at an operator's request, or else if no write can be lost.
-func MayGoBack(up *model.Upgrade, members map[string]model.Member) bool {
-	o, asked := up.Outage, up.Rollback != ""
-	switch {
-	case up.NoReturn != nil:
-		return false
-	case !o.Converted(), asked && o.Restored:
-		return true
-	case o.CutOff, Irreversible(up, members) != "":
-		return false
-	}
-	return asked || !MayHaveServed(o)
 }
 
 // MayEnter reports whether the records allow a stage. attempting is set while an attempt may work on the data.
@@ -85,10 +85,12 @@ func MayEnter(up *model.Upgrade, members map[string]model.Member, to model.Outag
 		return false
 	case turnsBack:
 		return MayGoBack(up, members)
-	case to != Next(o) || o.Halted:
+	case to != Next(up, members) || o.Halted:
 		return false
 	case len(Pending(o, members))+len(Failed(o)) > 0:
 		return false
+	case to == model.OutageCopying:
+		return MayGoBack(up, members) // the hosts may have reported a start
 	case to == model.OutageTrying:
 		return up.Job == "" && !attempting
 	case to == model.OutageReturning:
@@ -103,13 +105,16 @@ const freshFor = time.Minute
 // Enter begins a stage, and gives the hosts their work in it.
 func Enter(up *model.Upgrade, members map[string]model.Member, to model.OutageStage, at string) {
 	o := up.Outage
-	o.Served = MayHaveServed(o) || to == model.OutageStarting
+	o.Served = MayHaveServed(o, members) || to == model.OutageStarting
 	if to == model.OutageHolding {
 		o.Fresh = timetext.Stored(at).Sub(timetext.Stored(o.Since)) < freshFor
 	}
 	o.Stage, o.Since, o.Halted = to, at, false
 	o.Step++
 	o.Instances = present(o.Instances, members)
+	if o.Observed {
+		prepareStage(up, members)
+	}
 	chosen := map[[2]string]bool{} // by service and cluster
 	once := func(in *model.OutageInstance) bool {
 		key := [2]string{in.Service, in.Cluster}
@@ -117,6 +122,7 @@ func Enter(up *model.Upgrade, members map[string]model.Member, to model.OutageSt
 		chosen[key] = true
 		return first
 	}
+	needsBackup, needsCopy := lacksBackup(up, members), lacksCopy(up, members)
 	for i := range o.Instances {
 		in := &o.Instances[i]
 		in.Pending, in.Failure = false, ""
@@ -128,12 +134,15 @@ func Enter(up *model.Upgrade, members map[string]model.Member, to model.OutageSt
 		case model.OutageHolding, model.OutageStopping:
 			in.Pending, in.Held = true, true
 		case model.OutageBackingUp:
-			in.Pending = needsBackup(up, *in) && once(in)
+			in.Pending = needsBackup(*in) && once(in)
+		case model.OutageCopying:
+			in.Pending = needsCopy(*in) && once(in)
 		case model.OutageTrying:
 			in.Pending = startsFirst(up.Archive, in.Service) && once(in)
 			in.Stopped = in.Stopped && !in.Pending
 		case model.OutageRecalling:
-			in.Pending, in.Held = !in.Stopped, true
+			in.Pending = !in.Stopped || o.Observed && Undoes(o) // a stopped instance may have been started by hand
+			in.Held, in.Copied = true, false
 		case model.OutageStarting, model.OutageReturning:
 			in.Pending, in.Stopped = true, false
 		}
@@ -143,19 +152,20 @@ func Enter(up *model.Upgrade, members map[string]model.Member, to model.OutageSt
 		beginAtStart(up)
 	case model.OutageReturning:
 		o.Begun, o.Served = nil, false
+		o.Started, o.Unknown = "", false
 	}
 }
 
-// needsBackup reports whether the cluster of an instance gets a backup. Once a migration has begun, the first one is kept.
-func needsBackup(up *model.Upgrade, in model.OutageInstance) bool {
-	kept := slices.ContainsFunc(up.Outage.Begun, func(c model.Conversion) bool { return c.Cluster == in.Cluster })
-	saved := slices.ContainsFunc(up.Outage.Instances, func(other model.OutageInstance) bool {
-		return other.Service == in.Service && other.Cluster == in.Cluster && other.Backup != ""
-	})
-	if kept || up.Outage.Converted() && saved || !in.Converts || up.Options.Backup == model.BackupNone {
-		return false
+// prepareStage brings the list of instances up to date for the stage that has just begun.
+func prepareStage(up *model.Upgrade, members map[string]model.Member) {
+	switch o := up.Outage; o.Stage {
+	case model.OutageMigrating:
+		o.Outdated = false
+	case model.OutageRecalling:
+		addLatecomers(up, members)
+	case model.OutageReturning:
+		strand(up, members)
 	}
-	return slices.Contains(up.Archive.Build(in.Service).Commands, string(manifest.Backup))
 }
 
 // startsFirst reports whether an instance of a service starts alone: each service that converts its data at its start
@@ -196,8 +206,9 @@ func Begin(o *model.Outage, c model.Conversion) {
 
 // Halt leaves an outage to an operator. A silent host still starts its instance when it returns, if the others have.
 func Halt(o *model.Outage) {
-	o.Served = MayHaveServed(o)
+	o.Served = o.Served || tries(o)
 	o.Halted, o.Restored = true, false
+	o.Ignore = nil
 	if o.Stage == model.OutageStarting || o.Stage == model.OutageReturning {
 		return
 	}

@@ -65,29 +65,115 @@ func Standing(o *model.Outage, members map[string]model.Member) string {
 	if !o.Converted() {
 		return strings.Join(append(parts, "the data fits the old version"), "; ")
 	}
-	parts = append(parts, fmt.Sprintf("the data may no longer fit the old version, because the migration %s has begun", Names(o.Begun)))
+	if o.Outdated {
+		parts[0] += ", on the old version"
+	}
+	parts = append(parts, "the data may no longer fit the old version, because "+Doubt(o))
 	if backups := Backups(o, members); backups != "" {
 		return strings.Join(append(parts, "the backup is "+backups), "; ")
 	}
 	return strings.Join(append(parts, "there is no backup from this outage"), "; ")
 }
 
-// UndoWarning says what a rollback would cost, or returns "" if it loses no write.
-func UndoWarning(o *model.Outage) string {
-	if !o.Converted() || !MayHaveServed(o) {
-		return ""
+const unknownData = "an outage that is not on record has left the service held"
+
+// Doubt says why the data of a converted outage may not fit the old version.
+func Doubt(o *model.Outage) string {
+	if len(o.Begun) == 0 {
+		return unknownData
 	}
-	since := "the migration"
+	return "the migration " + Names(o.Begun) + " has begun"
+}
+
+// Copies names the copies that the rollbacks of an outage have made, or returns "".
+func Copies(o *model.Outage) string {
+	var all []string
+	for _, c := range o.Copies {
+		all = append(all, c.Path+" on "+c.Member)
+	}
+	return strings.Join(all, ", ")
+}
+
+// RollbackCommand returns the command of a rollback that ignores some risks.
+func RollbackCommand(ignore []string) string {
+	if len(ignore) == 0 {
+		return "theseus system upgrade rollback"
+	}
+	return "theseus system upgrade rollback --ignore " + strings.Join(ignore, ",")
+}
+
+// SavedAt returns the time of an outage's oldest backup, or the zero time.
+func SavedAt(o *model.Outage) (oldest time.Time) {
 	for _, in := range o.Instances {
-		if in.SavedAt != "" {
-			since = "the backup of " + timetext.Stored(in.SavedAt).UTC().Format(time.RFC3339)
+		if in.SavedAt == "" {
+			continue
+		}
+		if at := timetext.Stored(in.SavedAt); oldest.IsZero() || at.Before(oldest) {
+			oldest = at
 		}
 	}
-	return fmt.Sprintf("the undo of %s may drop all writes since %s", Names(o.Begun), since)
+	return oldest
+}
+
+// UndoWarning says what a rollback with these risks would cost, or returns "" if it has none.
+func UndoWarning(o *model.Outage, risks []string) string {
+	if len(risks) == 0 {
+		return ""
+	}
+	text := "the undo of " + Names(o.Begun)
+	switch saved := SavedAt(o); {
+	case doubtful(o):
+		text += " may drop any data, because a part of the backup command may have failed unnoticed"
+	case !slices.Contains(risks, model.IgnoreWrites):
+		text += " changes the data"
+	case saved.IsZero():
+		text += " may drop all writes since the migration"
+	default:
+		text += " may drop all writes since the backup of " + saved.UTC().Format(time.RFC3339)
+	}
+	if slices.Contains(risks, model.IgnoreBackup) {
+		return text + ", and no copy is made first"
+	}
+	return text + "; a copy of the data is made first"
+}
+
+// WhyNotUnasked returns the reason for a false MayGoBack.
+func WhyNotUnasked(up *model.Upgrade, members map[string]model.Member) string {
+	switch o, why := up.Outage, Irreversible(up, members); {
+	case up.NoReturn != nil:
+		return up.NoReturn.Reason
+	case why != "":
+		return why
+	case o.CutOff:
+		return "the database may still be at work"
+	case o.Started != "":
+		return "the service may have taken writes since the backup (" + o.Started + ")"
+	case o.Served || tries(o):
+		return "the service was started after the backup, and may have taken writes"
+	case MayHaveServed(o, members):
+		return "a removed host cannot show that it has taken no writes"
+	case doubtful(o):
+		return "the backup command has a pipe or several commands, and a part of it may have failed unnoticed"
+	}
+	return "there is no backup"
 }
 
 // Continuation warns a run that begins on converted data. A migration's check also passes for code that is older than
 // the data, so it cannot tell a revert from a correction.
 func Continuation(o *model.Outage) string {
+	if len(o.Begun) == 0 {
+		return unknownData + ", so this version must fit the data as it is"
+	}
 	return "the migration " + Names(o.Begun) + " is not undone, so this version must fit the new form of the data"
+}
+
+// RevertDoubt describes a run for which MayBeRevert is true, and whose checks find no work.
+func RevertDoubt(o *model.Outage) string {
+	return Continuation(o) + "; its checks find no work, and neither would those of older code"
+}
+
+// StrandedText describes the hosts that stay held after the way back, with the remedy.
+func StrandedText(o *model.Outage) string {
+	return fmt.Sprintf("%s stays stopped on %s, which has never had the old version: the next upgrade starts it there",
+		o.Package, natural.List(o.Stranded, 10))
 }

@@ -63,6 +63,13 @@ func (s Service) describe() (d host.Service, listed bool) {
 	d.Packaged, d.MaxUnavailable = !v.Current.Baseline && !d.Registered, m.MaxUnavailable
 	d.Fronts = m.Fronts
 	d.Held = s.Held(v.Adoption)
+	if d.Held && v.Origin != "" {
+		origin, _ := s.Tree(v.Origin) // without the tree, only its version is unknown
+		d.Hold = model.DataHold{Origin: v.Origin, From: origin.Manifest.Version}
+	}
+	for _, migration := range m.Migrations {
+		d.Migrations = append(d.Migrations, migration.Name)
+	}
 	d.Recipe = recipes.Of(m)
 	drain := m.Commands[manifest.Drain]
 	d.CustomDrain = drain != "" && drain != recipes.Call+d.Recipe+" drain"

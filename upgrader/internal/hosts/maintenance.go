@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -152,7 +153,7 @@ func (s *Service) Withdraw(ctx context.Context, name, id string) error {
 
 // GiveUp ends a host's turn or maintenance without waiting for the host. Giving up a turn fails the run. If the
 // host has neither a turn nor a maintenance, GiveUp drops the unprepare commands that keep failing on it.
-// It also takes the host's attempts at migrations as gone.
+// It also takes the attempts at migrations as gone, unless the host answers.
 func (s *Service) GiveUp(ctx context.Context, name, by string) error {
 	p, m, err := s.lookAt(name)
 	for _, a := range p.ServiceData.Attempts {
@@ -163,9 +164,25 @@ func (s *Service) GiveUp(ctx context.Context, name, by string) error {
 	if err != nil {
 		return err
 	}
-	err = s.ledger().Propose(ctx, fsm.OpHostGiveUp, fsm.HostRef{Member: m.ID, By: by, Note: m.Name + ": given up by " + by})
+	c := fsm.HostRef{Member: m.ID, By: by, Note: m.Name + ": given up by " + by}
+	i := slices.IndexFunc(p.ServiceData.Attempts, func(a model.Attempt) bool { return a.Member == m.ID })
+	c.Answers = i >= 0 && s.answers(ctx, m.ID)
+	err = s.ledger().Propose(ctx, fsm.OpHostGiveUp, c)
+	if err != nil && c.Answers {
+		a := p.ServiceData.Attempts[i]
+		return model.Problemf(model.Conflict, "%s answers, so its migration %s may still run there: wait for its end, "+
+			"or kill it with `theseus jobs cancel %s`", m.Name, a.Name, a.Job)
+	}
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "%s is not in maintenance, and has no turn in a patch or a reboot: see `theseus host list`", m.Name)
 	}
 	return err
+}
+
+// answers reports whether the daemon of a member can be reached, healthy or not.
+func (s *Service) answers(ctx context.Context, member string) bool {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	_, err := peer.Ask(ctx, s.Peers, member)
+	return err == nil || peer.IsAnswer(err)
 }

@@ -10,8 +10,10 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -29,6 +31,9 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	up.Options.On, up.Options.More = o.On, o.More
 	up.Options.Exclude = o.Exclude
 	up.Members = rollout.ServiceRows(up.Archive, p.Members, &up, o.Exclude, "")
+	if kind.Of(&up).HasPackage {
+		up.Outage = outage.WithHolds(&up, p.Members, p.ServiceData.Outages) // as the start will
+	}
 	if len(up.Members) == 0 {
 		return []model.Finding{preflight.Hard(preflight.Version, "no host has adopted "+up.Archive.Service,
 			"run `theseus service adopt` on each host")}

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -25,6 +26,7 @@ const pathAttempt = "/service/attempt"
 // starts it and reports on it. So neither needs the other to stay up.
 type Migrator struct {
 	*local.Config
+	monitor  *monitor.Monitor
 	attempts host.Attempts
 	nudged   chan struct{}
 
@@ -33,10 +35,9 @@ type Migrator struct {
 }
 
 // NewMigrator returns a Migrator that answers other members. Call Run too.
-func NewMigrator(c *local.Config, attempts host.Attempts) *Migrator {
-	m := &Migrator{Config: c, attempts: attempts, nudged: make(chan struct{}, 1), troubles: map[string]string{}}
-	local.Handle(c.Cluster, pathAttempt, m.answerAttempt)
-	local.Handle(c.Cluster, pathStopped, m.answerStopped)
+func NewMigrator(a *Agent, attempts host.Attempts) *Migrator {
+	m := &Migrator{Config: a.Config, monitor: a.monitor, attempts: attempts, nudged: make(chan struct{}, 1), troubles: map[string]string{}}
+	local.Handle(a.Cluster, pathAttempt, m.answerAttempt)
 	return m
 }
 
@@ -105,13 +106,16 @@ func (m *Migrator) tend(ctx context.Context) (busy bool, err error) {
 
 // advance starts or observes an attempt, and reports any news.
 func (m *Migrator) advance(ctx context.Context, a model.Attempt) error {
+	order := host.AttemptOrder{ID: a.ID, Migration: a.Name, Start: !a.Started, Stop: a.Stop != "", After: a.Lines}
 	if !a.Started { // old records may show an attempt that was given up
 		current, err := m.Confirm(ctx, func(p ledger.Picture) bool { return slices.Contains(p.ServiceData.Attempts, a) })
 		if err != nil || !current {
 			return err
 		}
+		if order.BackUp, err = m.needsBackup(a); err != nil {
+			return err
+		}
 	}
-	order := host.AttemptOrder{ID: a.ID, Migration: a.Name, Start: !a.Started, Stop: a.Stop != "", After: a.Lines}
 	order.Undo, order.Checked = a.Undo, a.Checked
 	if a.Backup != "" {
 		order.Backup = path.Base(a.Backup)
@@ -134,6 +138,20 @@ func (m *Migrator) advance(ctx context.Context, a model.Attempt) error {
 		report.Failure = &model.AttemptFailure{Reason: reason, Retry: s.Failure.Retry}
 	}
 	return ledger.IgnoreConflict(m.Ledger().Propose(ctx, fsm.OpAttemptReport, report))
+}
+
+// needsBackup reports whether an attempt is preceded by a backup. A contract migration is, since it removes data.
+func (m *Migrator) needsBackup(a model.Attempt) (bool, error) {
+	j, err := fsm.Find(m.Records, (*fsm.View).Job, a.Job)
+	if errors.Is(err, fsm.ErrNotFound) { // a restore has deleted it
+		return true, nil
+	}
+	if err != nil || j.Migration.Phase != model.Contract {
+		return false, err
+	}
+	p, err := m.Ledger().Look()
+	up := p.ByID(j.Migration.Upgrade)
+	return up == nil || up.Options.Backup != model.BackupNone, err
 }
 
 func (m *Migrator) endText(a model.Attempt, s host.AttemptState) string {

@@ -9,8 +9,10 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/dataplan"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -36,6 +38,12 @@ func (e attemptError) Error() string {
 // Final reports whether the job must wait for an operator.
 func (e attemptError) Final() bool { return !e.Retry || e.inOutage }
 
+// finalError makes a job wait for an operator.
+type finalError struct{ reason string }
+
+func (e finalError) Error() string { return e.reason }
+func (finalError) Final() bool     { return true }
+
 // Migrate is the leader's work on a job that it has taken. It has one cluster migrated after another, and returns at
 // the first failed attempt. An attempt that is open already is only watched.
 func (m *Migrator) Migrate(ctx context.Context, taken model.Job) error {
@@ -45,7 +53,7 @@ func (m *Migrator) Migrate(ctx context.Context, taken model.Job) error {
 		pause = m.Poll / 25
 	}
 	for {
-		if done, err := w.step(ctx); done || err != nil {
+		if done, err := w.advanceJob(ctx); done || err != nil {
 			return err
 		}
 		if err := sleep.OrErr(ctx, pause); err != nil {
@@ -61,9 +69,10 @@ type jobWatch struct {
 	asked time.Time // when the host of the open attempt was last asked
 	heard time.Time // when the state of that attempt was last known
 	able  time.Time // when the job last had no need for a host
+	ended time.Time // when the confirmation of the last attempt began
 }
 
-func (w *jobWatch) step(ctx context.Context) (done bool, err error) {
+func (w *jobWatch) advanceJob(ctx context.Context) (done bool, err error) {
 	d, err := fsm.Read(w.Records, (*fsm.View).ServiceData)
 	if err != nil {
 		return false, err
@@ -83,6 +92,8 @@ func (w *jobWatch) step(ctx context.Context) (done bool, err error) {
 	switch {
 	case j.Epoch != w.taken.Epoch || j.State != model.JobRunning:
 		return false, jobs.ErrStale
+	case len(s.Clusters) > 0 && s.Clusters[0].Ran:
+		return false, w.confirm(ctx, j)
 	case s.Failure != nil:
 		return false, attemptError{*s.Failure, s.Stage != ""}
 	case len(s.Clusters) == 0:
@@ -133,13 +144,14 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 		return nil
 	}
 	s := j.OfService()
-	if j.Migration.Phase == model.Offline && s.Stage == "" {
-		if err := w.checkStopped(ctx, s, p.Members); err != nil {
-			return err
-		}
-	}
 	cluster := s.Clusters[0].Cluster
 	host, err := w.choose(ctx, p, j)
+	if err == nil && j.Migration.Phase == model.Offline {
+		err = w.checkStopped(ctx, p, j)
+	}
+	if step.IsFailure(err) {
+		return finalError{"it has not begun, because " + err.Error()}
+	}
 	if err == nil {
 		note := fmt.Sprintf("an attempt begins on %s, for %s", host.Name, dataplan.Place(s.Service, cluster))
 		if j.Migration.Undo {
@@ -152,6 +164,21 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 		return nil // the next step reads the records again
 	}
 	return err
+}
+
+// checkStopped has every host look whether the service is still stopped. The errors are those of asker.look.
+func (w *jobWatch) checkStopped(ctx context.Context, p ledger.Picture, j model.Job) error {
+	hosts := asker{w.Config, w.monitor, p.Members}
+	s, up := j.OfService(), p.ByID(j.Migration.Upgrade)
+	switch {
+	case s.Stage == "":
+		return hosts.lookAtCluster(ctx, s.Service, s.Clusters[0].Cluster)
+	case up == nil || !up.Outage.Active():
+		return fsm.ErrConflict
+	case s.Stage == model.OutageMigrating && outage.LacksBackup(up, p.Members):
+		return step.Failure("the host with the backup was removed")
+	}
+	return hosts.lookAtOutage(ctx, up)
 }
 
 // choose returns a host for the job's next cluster. It prefers one with a healthy instance.

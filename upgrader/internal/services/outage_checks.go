@@ -5,74 +5,47 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/dataplan"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// This file asks the checks of migrations outside their attempts, to learn whether a run needs an outage.
+// This file asks the checks of migrations outside their attempts, to learn whether a run needs an outage,
+// and whether its hosts share their data.
 
-// pathPending asks a member whether a migration has work to do.
-const pathPending = "/service/pending"
-
-type pendingQuestion struct {
-	Package   string `json:"package"`
-	Service   string `json:"service"`
-	Image     string `json:"image"`
-	Migration string `json:"migration"`
-	// Vet asks for the manifest's own check first, since a wrong password also looks like pending work.
-	Vet bool `json:"vet,omitempty"`
-}
-
-func (k *Keeper) answerPending(ctx context.Context, q pendingQuestion) (host.Result, error) {
-	e := k.executor
-	if err := e.Cluster.ReadIndex(ctx); err != nil {
-		return host.Result{}, err
-	}
-	p, err := e.Ledger().Look()
-	if err != nil {
-		return host.Result{}, err
-	}
-	if a := p.ServiceData.Barring(model.ServiceJob{Package: q.Package, Service: q.Service}); a != nil {
-		return host.Result{}, model.Problemf(model.Conflict, "the earlier job %s has not ended on %s", a.Job, a.Host)
-	}
-	if q.Vet {
-		if r, err := e.Host.Run(ctx, q.Service, q.Image, manifest.Check); err != nil || r.Failure != "" {
-			return r, errors.Join(err, ctx.Err())
-		}
-	}
-	return k.host.TakeStep(ctx, q.Service, q.Image, host.OutageOrder{Step: host.StepCheck, Migration: q.Migration})
-}
-
-// askChecks returns those of some migrations that have work to do in the run's clusters. The error is a failure if a
-// check gives no answer. vet is as in pendingQuestion.
+// askChecks returns those of some migrations that have work to do in the run's clusters. The errors are those of agreeOn.
 func (a *Agent) askChecks(ctx context.Context, up *model.Upgrade, members map[string]model.Member,
-	all []model.Migration, vet bool) (due []model.Conversion, err error) {
-	var vetted []string
+	all []model.Migration) (due []model.Conversion, err error) {
 	for _, m := range all {
 		b := up.Archive.Build(m.Service)
-		for _, c := range dataplan.Clusters(up, m.Service, members) {
-			if len(c.Hosts) == 0 {
-				continue
-			}
-			data := dataplan.Place(m.Service, c.Cluster)
-			q := pendingQuestion{Package: up.Archive.Service, Service: b.Name, Image: b.Image, Migration: m.Name,
-				Vet: vet && !slices.Contains(vetted, data)}
-			vetted = append(vetted, data)
-			pending, err := a.askOneHost(ctx, members, c.Hosts, b.Timeout, q)
-			if err != nil {
-				return nil, err
-			}
-			if pending {
+		job := model.ServiceJob{Package: up.Archive.Service, Service: b.Name, Image: b.Image}
+		clusters := slices.DeleteFunc(dataplan.Clusters(up, m.Service, members), func(c dataplan.Cluster) bool {
+			return len(c.Hosts) == 0
+		})
+		verdicts := make([]verdict, len(clusters))
+		var asking errgroup.Group
+		for i, c := range clusters {
+			asking.Go(func() (err error) {
+				verdicts[i], err = a.asker(members).agreeOn(ctx, newCheck(up, job, m.Name, b.Timeout, c.Hosts))
+				return err
+			})
+		}
+		if err := asking.Wait(); err != nil {
+			return nil, err
+		}
+		for i, c := range clusters {
+			if verdicts[i] != nothingToDo {
 				due = append(due, model.Conversion{Name: m.Name, Cluster: c.Cluster})
 			}
 		}
@@ -80,38 +53,25 @@ func (a *Agent) askChecks(ctx context.Context, up *model.Upgrade, members map[st
 	return due, nil
 }
 
-// askOneHost returns the answer of the first host that can be asked.
-func (a *Agent) askOneHost(ctx context.Context, members map[string]model.Member, hosts []string, limit time.Duration,
-	q pendingQuestion) (pending bool, err error) {
-	for _, id := range hosts {
-		var r host.Result
-		refusal := a.monitor.CallHost(ctx, id, limit, pathPending, q, &r)
-		switch {
-		case refusal == nil && r.Failure != "":
-			return false, step.Failure(fmt.Sprintf("it is unknown whether %s has work to do: on %s, %s",
-				q.Migration, members[id].Name, r.Failure))
-		case refusal == nil:
-			return r.Pending, nil
-		case ctx.Err() != nil:
-			return false, ctx.Err()
-		case err == nil:
-			err = fmt.Errorf("ask %s whether %s has work to do: %w", members[id].Name, q.Migration, peer.Silence(refusal))
-		}
-	}
-	return false, err
-}
-
-// askData is the work of the effect rollout.AskData. Every host has passed the manifest's own check by now.
+// askData is the work of the effect rollout.AskData.
 func (a *Agent) askData(ctx context.Context, t *executor.Task) error {
 	up := t.Upgrade
+	if t.ServiceData.Attempting(up.Archive) && !outage.Possible(up) {
+		// No check is asked beside an attempt, which may take days. The jobs wait for it, and then ask every host.
+		t.Outcome = rollout.PlanOutage(up, t.Members, true, nil)
+		return nil
+	}
 	var expand []model.Migration
 	for _, name := range rollout.Unfinished(up, model.Expand) {
 		expand = append(expand, *up.Archive.Migration(name))
 	}
 	var due []model.Conversion
-	expanding, err := a.askChecks(ctx, up, t.Members, expand, false)
+	expanding, err := a.askChecks(ctx, up, t.Members, expand)
 	if err == nil && len(expanding) == 0 {
-		due, err = a.askChecks(ctx, up, t.Members, up.Archive.MigrationsOf(model.Offline), false)
+		due, err = a.askChecks(ctx, up, t.Members, up.Archive.MigrationsOf(model.Offline))
+	}
+	if separate, is := errors.AsType[separateError](err); is {
+		err = step.Failure(separate.Error() + ": " + separateRemedy)
 	}
 	if step.IsFailure(err) && ctx.Err() == nil {
 		t.Outcome = rollout.FailChecks(up, t.Members, err.Error())
@@ -130,7 +90,7 @@ const announceLimit = 12 * time.Second
 // outageFindings announces the outage of a run, and returns the obstacles to it. up has the rows of the coming start.
 func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
 	found := append(foreignHolds(p, up), continuationFindings(up)...)
-	if !outage.Possible(up) {
+	if !rollout.AsksData(up) {
 		return found
 	}
 	offline := up.Archive.MigrationsOf(model.Offline)
@@ -141,7 +101,16 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 	}
 	ctx, cancel := context.WithTimeout(ctx, announceLimit)
 	defer cancel()
-	due, err := a.askChecks(ctx, up, p.Members, offline, true)
+	var expandErr error
+	var asking sync.WaitGroup
+	asking.Go(func() { _, expandErr = a.askChecks(ctx, up, p.Members, up.Archive.MigrationsOf(model.Expand)) })
+	due, err := a.askChecks(ctx, up, p.Members, offline)
+	asking.Wait()
+	for _, err := range []error{expandErr, err} {
+		if separate, is := errors.AsType[separateError](err); is {
+			return append(found, preflight.Hard(model.FindingMigrations, separate.Error(), separateRemedy))
+		}
+	}
 	if err != nil && ctx.Err() != nil {
 		err = errors.New("the checks take longer than " + rollout.Span(announceLimit))
 	}
@@ -153,12 +122,38 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 			up.Archive.Service, ledger.Brief(err))
 		return append(found, outageFinding(model.Advice, what, ""))
 	}
+	if len(due) == 0 && outage.MayBeRevert(up) {
+		found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
+			What: outage.RevertDoubt(up.Outage), Remedy: toOldCode})
+	}
 	if ids := outage.Outsiders(up, p.Members, due); len(ids) > 0 {
 		return append(found, outageFinding(model.Hard, rollout.OutsidersText(up, ids, p.Members),
 			"include every host; remove one that is gone for good with `theseus system ha remove NAME`"))
 	}
 	if planned := outage.Plan(up, p.Members, due); planned != nil {
 		found = append(found, announcement(up, planned, p.Members))
+		found = append(found, a.surveyOutage(ctx, planned, p.Members)...)
+	}
+	return found
+}
+
+// surveyOutage returns the hosts' obstacles to an outage. A host that does not answer has a finding of its own, and
+// the hold asks again.
+func (a *Agent) surveyOutage(ctx context.Context, o *model.Outage, members map[string]model.Member) (found []model.Finding) {
+	var answers []dataAnswer
+	for _, in := range outage.Stopping(o) {
+		q := dataQuestion{Service: in.Service, Image: in.Target, Order: host.OutageOrder{Step: host.StepSurvey}}
+		answers = append(answers, dataAnswer{member: in.Member, dataQuestion: q})
+	}
+	a.asker(members).askAll(ctx, announceLimit, answers)
+	for _, answer := range answers {
+		if answer.Failure != "" {
+			answer.Findings = append(answer.Findings, outageFinding(model.Hard, answer.Failure, ""))
+		}
+		for _, f := range answer.Findings {
+			f.Member = members[answer.member].Name
+			found = append(found, f)
+		}
 	}
 	return found
 }
@@ -199,14 +194,17 @@ func foreignHolds(p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
 	return found
 }
 
+const toOldCode = "to return to the old code, roll back instead: see `theseus system upgrade why`"
+
 // continuationFindings describes the migrations of earlier runs that have begun.
 func continuationFindings(up *model.Upgrade) (found []model.Finding) {
 	if !up.Outage.Converted() {
 		return nil
 	}
-	found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Advice,
-		What:   outage.Continuation(up.Outage),
-		Remedy: "to return to the old code, use `theseus system upgrade rollback` instead"})
+	if !outage.MayBeRevert(up) { // which has a finding of its own, unless the checks find work
+		found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Advice,
+			What: outage.Continuation(up.Outage), Remedy: toOldCode})
+	}
 	for _, c := range up.Outage.Begun {
 		if up.Archive.Migration(c.Name) == nil {
 			found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,

@@ -20,18 +20,21 @@ type Keeper struct {
 	executor *executor.Executor
 	host     host.Outages
 	tasks    map[string]*executor.Task // by package; used by the main loop only
+	strays   map[string]*executor.Task // by service; likewise
 }
 
 // NewKeeper returns a Keeper that answers other members. The main loop calls Follow.
 func NewKeeper(e *executor.Executor, h host.Outages) *Keeper {
-	k := &Keeper{executor: e, host: h, tasks: map[string]*executor.Task{}}
-	local.Handle(e.Cluster, pathPending, k.answerPending)
+	k := &Keeper{executor: e, host: h, tasks: map[string]*executor.Task{}, strays: map[string]*executor.Task{}}
+	local.Handle(e.Cluster, pathData, answerData(e.Config, h))
+	local.Handle(e.Cluster, pathUnmigrated, k.answerUnmigrated)
 	return k
 }
 
 // Follow starts the work that the outages give to this host, and reports its results. It must come after the member's
 // report, so that the leader never sees a started instance with its former image.
 func (k *Keeper) Follow(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+	k.holdStrays(ctx, p)
 	due := map[string]model.Outage{}
 	for _, o := range p.Outages() {
 		if slices.Contains(o.Awaited(), k.executor.Self.ID) {

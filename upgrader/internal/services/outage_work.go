@@ -78,9 +78,14 @@ func (w *outageWork) perform(ctx context.Context) error {
 		w.each(ctx, (*outageWork).drain, (*outageWork).stop)
 	case model.OutageBackingUp:
 		w.each(ctx, (*outageWork).backUp)
+	case model.OutageCopying:
+		w.each(ctx, (*outageWork).copyData)
 	case model.OutageTrying:
 		w.each(ctx, (*outageWork).tryFirst)
-	case model.OutageStarting, model.OutageReturning:
+	case model.OutageStarting:
+		w.each(ctx, (*outageWork).checkData, (*outageWork).start, (*outageWork).awaitServing)
+		w.probation(ctx)
+	case model.OutageReturning:
 		w.each(ctx, (*outageWork).start, (*outageWork).awaitServing)
 		w.probation(ctx)
 	}
@@ -191,13 +196,29 @@ func (w *outageWork) prepare(ctx context.Context, p *outagePart) error {
 }
 
 func (w *outageWork) hold(ctx context.Context, p *outagePart) error {
-	_, err := w.takeStep(ctx, p, p.Origin, host.StepHold)
+	if _, err := w.takeStep(ctx, p, p.Origin, host.StepHold); err != nil {
+		return err
+	}
+	_, err := w.Monitor.Probe(ctx, p.Service) // so that the member's report has the hold before anything stops
 	return err
+}
+
+// commandsOf returns the tree that drains an instance. One that the outage has not planned for has only its own.
+func (w *outageWork) commandsOf(ctx context.Context, p *outagePart) (string, error) {
+	if p.Target != "" {
+		return p.Target, nil
+	}
+	s, err := w.Service(ctx, p.Service)
+	return s.Image, err
 }
 
 // drain notes the commands that the next start owes, and drains an instance that still runs.
 func (w *outageWork) drain(ctx context.Context, p *outagePart) error {
-	owed := journal.Service{Turn: outageTurn, Undrain: p.Target, AfterStart: true}
+	image, err := w.commandsOf(ctx, p)
+	if err != nil {
+		return err
+	}
+	owed := journal.Service{Turn: outageTurn, Undrain: image, AfterStart: true}
 	back := w.outage.Stage.Back()
 	if err := w.Journals().WriteService(p.Service, owed); err != nil && !back { // a full disk must not bar the way back
 		return err
@@ -205,7 +226,7 @@ func (w *outageWork) drain(ctx context.Context, p *outagePart) error {
 	if p.Stopped {
 		return nil
 	}
-	err := step.ResultError(w.Host.Run(ctx, p.Service, p.Target, manifest.Drain))
+	err = step.ResultError(w.Host.Run(ctx, p.Service, image, manifest.Drain))
 	if err != nil && back {
 		w.Log.Warn("a service is stopped without its drain", "service", p.Service, "error", err)
 		return nil
@@ -224,20 +245,17 @@ func (w *outageWork) stop(ctx context.Context, p *outagePart) error {
 	if err != nil {
 		return err
 	}
-	p.result.Stopped, p.note = true, "stopped "+p.Service
+	p.result.Stopped, p.result.Stop = true, r.Stop
+	if r.Started != "" {
+		p.result.Started = "on " + w.Self.Name + ", " + r.Started
+	}
+	if !p.Stopped || r.Stop != p.Stop {
+		p.note = "stopped " + p.Service
+	}
 	if back {
 		return nil
 	}
 	return (&executor.Outage{Options: w.run.Options}).CheckKilled(p.Service, r.Killed)
-}
-
-func (w *outageWork) backUp(ctx context.Context, p *outagePart) error {
-	made, err := w.Host.Run(ctx, p.Service, p.Target, manifest.Backup)
-	if err := step.ResultError(made, err); err != nil {
-		return err
-	}
-	p.result.Backup, p.note = made.Backup, backupText(p.Service, made)
-	return nil
 }
 
 // image returns the image that an instance runs after this stage.

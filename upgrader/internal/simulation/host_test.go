@@ -39,6 +39,9 @@ func (h fakeHost) with(ctx context.Context, service string, do func(*instance)) 
 	if time.Now().Before(h.w.helperDown[h.m]) {
 		return errHelperDown
 	}
+	if i >= len(h.m.instances) {
+		return model.Problemf(model.NotFound, "%s is not adopted", service)
+	}
 	do(h.m.instances[i])
 	return nil
 }
@@ -51,7 +54,7 @@ func (h fakeHost) Services(ctx context.Context) (all []host.Service, err error) 
 	for i, in := range h.m.instances {
 		b := h.w.services[i]
 		all = append(all, host.Service{Name: b.Name, Version: versionOf(in.image), Image: in.image, Kept: in.kept, Installed: slices.Clone(in.installed),
-			Held: in.held, Switching: in.intent != "", Timeout: b.Timeout, ProbeLimit: time.Second, Threshold: 1, Commands: b.Commands, MaxUnavailable: b.MaxUnavailable})
+			Held: in.held, Hold: in.hold, Switching: in.intent != "", Timeout: b.Timeout, ProbeLimit: time.Second, Threshold: 1, Commands: b.Commands, MaxUnavailable: b.MaxUnavailable})
 	}
 	return all, nil
 }
@@ -73,6 +76,9 @@ func (h fakeHost) Probe(ctx context.Context, service string) (p host.Probe, err 
 		if p.Healthy = in.healthy(); p.Healthy {
 			p.Version, p.Leader = versionOf(in.image), in.leads
 			p.Cluster = in.cluster
+			if in.cluster == "" && h.w.databases != nil {
+				p.ClusterFrom = model.ClusterFromNowhere
+			}
 		} else {
 			p.Reason = "no answer"
 			p.StoppedByHand = in.stoppedByHand
@@ -103,7 +109,7 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 		case manifest.Backup:
 			r.Backup = "/backup"
 			if h.w.hasOutages() {
-				r.Backup = h.w.backUp(in)
+				r.Backup = h.w.backUp(in, model.BackupForUpgrade).Backup
 			}
 		case manifest.Drain, manifest.Undrain:
 			in.drained = c == manifest.Drain

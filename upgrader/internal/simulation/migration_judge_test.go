@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -27,7 +28,7 @@ type migrationProcess struct {
 	failure *model.AttemptFailure
 	gone    bool
 	skipped bool
-	leaves  *content // the result of an offline migration or its undo
+	leaves  *schema // the result of an offline migration or its undo
 }
 
 // dataWorld is the part of the world that only the stories of migrations have.
@@ -36,13 +37,30 @@ type dataWorld struct {
 	processes []*migrationProcess
 	takes     time.Duration // one attempt
 	failures  int           // the number of attempts that are still to exit with an error
+	checked   bool          // the migrations of the serving phases have checks
 }
 
 func (w *world) databaseOf(in *instance) *database {
-	if w.databases[in.cluster] == nil {
-		w.databases[in.cluster] = &database{done: map[string]int{}}
+	name := cmp.Or(in.database, in.cluster)
+	if w.databases[name] == nil {
+		w.databases[name] = &database{done: map[string]int{}}
 	}
-	return w.databases[in.cluster]
+	return w.databases[name]
+}
+
+// askCheck answers the check of a migration on the database of an instance.
+func (w *world) askCheck(in *instance, migration string) host.Result {
+	if len(w.runningMigrations()) > 0 {
+		w.fail("%s asks a check while an attempt runs", in.host.id)
+	}
+	db := w.databaseOf(in)
+	switch {
+	case w.hasOutages():
+		return host.Result{Pending: db.schema != newSchema}
+	case w.checked:
+		return host.Result{Pending: db.done[migration] == 0}
+	}
+	return host.Result{Pending: true, NoCheck: true}
 }
 
 // runningMigrations ends the attempts whose time is over, and returns the others.
@@ -54,11 +72,11 @@ func (w *world) runningMigrations() (running []*migrationProcess) {
 			running = append(running, p)
 		default:
 			p.gone = true
-			if p.failure == nil {
+			if p.failure == nil && !p.order.Undo {
 				w.databaseOf(p.on).done[p.order.Migration]++
 			}
 			if p.failure == nil && p.leaves != nil {
-				w.databaseOf(p.on).content = *p.leaves
+				w.databaseOf(p.on).schema = *p.leaves
 			}
 		}
 	}
@@ -100,8 +118,16 @@ func (h fakeHost) Advance(ctx context.Context, service, image string,
 
 func (w *world) startMigration(in *instance, image string, o host.AttemptOrder) {
 	w.note(in.host.id, "host migrate", o.Migration)
-	w.checkAttempt(in, image, model.MigrationPhase(o.Migration))
 	p := &migrationProcess{order: o, on: in, ends: time.Now().Add(w.takes)}
+	if w.checked && w.databaseOf(in).done[o.Migration] > 0 {
+		p.gone, p.skipped = true, true
+		w.processes = append(w.processes, p)
+		return
+	}
+	w.checkAttempt(in, image, model.MigrationPhase(o.Migration))
+	if contract := o.Migration == string(model.Contract); o.BackUp != contract {
+		w.fail("%s runs %s, and a backup before it is %t", in.host.id, o.Migration, o.BackUp)
+	}
 	if w.failures > 0 {
 		w.failures--
 		p.failure = &model.AttemptFailure{Reason: "exit status 1", Retry: true}

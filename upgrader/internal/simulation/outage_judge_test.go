@@ -1,18 +1,19 @@
 package simulation
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 )
 
-// This file models a service whose versions cannot share their data, and judges its outages. The judge reads the
-// simulated hosts and databases, and none of the records.
+// This file judges the outages of a service whose versions cannot share their data. It reads the simulated hosts and
+// databases, and of the records only what an operator is told.
+//
+// A write that a client saw acknowledged is in the data, unless a request had ignore=writes; then it is in the named
+// copy. The write of a client that no host can see is in the data or in that copy.
 
 // schema is the form of a database.
 type schema string
@@ -26,33 +27,33 @@ const (
 // content is a database or its backup.
 type content struct {
 	schema schema
-	writes int
+	writes []write // in their order
 }
 
-// outageWorld is the part of the world that only the stories of outages have.
-type outageWorld struct {
-	atStart      bool // the new version converts the data when it starts
-	undoFailures int  // the number of undos that are still to exit with an error
-	backups      []content
-	mayDrop      bool // an operator has asked for a rollback
-	unholdable   *member
-	helperDown   map[*member]time.Time // until when
+// write is one that was acknowledged.
+type write struct {
+	number int
+	remote bool // its client runs on another machine
 }
 
-func (w *world) hasOutages() bool { return w.helperDown != nil }
+func (w *world) takeWrite(db *database, remote bool) {
+	w.acknowledged++
+	db.writes = append(slices.Clip(db.writes), write{w.acknowledged, remote}) // a backup may share the array
+}
 
-func (w *world) isOld(in *instance) bool { return versionOf(in.image) == w.line+"0" }
-
-func (in *instance) runs() bool { return !in.stopped && !time.Now().Before(in.started) }
-
-// stepOutage lets every instance that answers take a write, and requires that its version fits the data.
+// stepOutage lets every writer that runs take a write, and requires that each version fits its data.
 func (w *world) stepOutage() {
 	w.runningMigrations()
 	for _, in := range w.instances(0) {
 		db := w.databaseOf(in)
+		if in.worker {
+			w.takeWrite(db, false)
+		}
 		converts := w.atStart && !w.isOld(in) && db.schema != newSchema
 		switch age := time.Since(in.started); {
 		case !in.runs():
+		case in.byHand: // a person has chosen its version
+			w.takeWrite(db, false)
 		case converts && in.flaw == failsStart:
 			db.schema = halfSchema
 		case converts:
@@ -64,124 +65,83 @@ func (w *world) stepOutage() {
 			w.fail("%s runs the old version on %s data", in.host.id, db.schema)
 		case !w.isOld(in) && db.schema != newSchema:
 			w.fail("%s runs the new version on data that is not converted", in.host.id)
-		case in.flaw != failsStart && age >= startTime: // even one that fails its health check
-			db.writes++
+		case in.flaw == failsStart && age < 2*tick, in.flaw != failsStart && age >= startTime:
+			w.takeWrite(db, false) // no probe need see it
 		}
 	}
 }
 
+// checkStopped judges a step that needs all users of a database to be stopped.
+func (w *world) checkStopped(in *instance, step string) {
+	for _, peer := range w.peers(in) {
+		sinceLook := time.Since(peer.interfered) <= lookTime
+		if peer.mayRun() && !sinceLook {
+			w.fail("%s begins %s while %s may run", in.host.id, step, peer.host.id)
+		}
+	}
+}
+
+// lookTime is the longest time from the last look of the hosts to the step that follows it, unless a fault lies between.
+const lookTime = 4 * tick
+
 // checkConversion judges the start of an offline migration or its undo, and returns the data that it will leave.
 func (w *world) checkConversion(in *instance, o host.AttemptOrder) (result content, fails bool) {
 	db, id := w.databaseOf(in), in.host.id
-	if i := slices.IndexFunc(w.peers(in), func(peer *instance) bool { return !peer.stopped || !peer.held }); i >= 0 {
-		w.fail("%s begins an offline attempt while %s may run", id, w.peers(in)[i].host.id)
-	}
+	w.checkStopped(in, "an offline attempt")
 	if len(w.runningMigrations()) > 0 {
 		w.fail("%s begins an offline attempt while another runs", id)
 	}
 	if db.killed {
 		w.fail("%s begins an attempt by itself after one was killed", id)
 	}
-	if !o.Undo {
-		w.failures--
-		return content{newSchema, db.writes}, w.failures >= 0
+	if o.Undo {
+		return w.checkUndo(in, o.Backup)
 	}
-	i := slices.Index(in.backups, o.Backup)
-	if i < 0 {
-		w.fail("%s runs the undo without its backup %q", id, o.Backup)
+	if len(w.backups) == 0 && w.current.options.Backup != model.BackupNone {
+		w.fail("%s migrates without a backup", id)
+	}
+	w.failures--
+	return content{newSchema, db.writes}, w.failures >= 0
+}
+
+func (w *world) checkUndo(in *instance, name string) (result content, fails bool) {
+	db, id := w.databaseOf(in), in.host.id
+	w.undoFailures--
+	if !w.current.migrations[0].UndoReadsBackup || w.undoDoesNothing {
+		if !w.asked && len(w.backups) == 0 {
+			w.fail("%s runs the undo unasked, and there is no backup", id)
+		}
+		if w.undoDoesNothing {
+			return content{newSchema, db.writes}, false
+		}
+		return content{oldSchema, db.writes}, w.undoFailures >= 0
+	}
+	i := slices.IndexFunc(w.backups, func(b backup) bool { return b.name == name && b.on == in })
+	if i < 0 || w.backups[i].reason != model.BackupForOutage {
+		w.fail("%s runs the undo without the outage's backup: %q", id, name)
 		return db.content, true
 	}
-	var number int
-	fmt.Sscan(o.Backup, &number)
-	if w.backups[number].writes < db.writes && !w.mayDrop {
-		w.fail("%s drops %d writes unasked", id, db.writes-w.backups[number].writes)
-	}
-	w.undoFailures--
-	return w.backups[number], w.undoFailures >= 0
-}
-
-func (w *world) startConversion(in *instance, o host.AttemptOrder) {
-	w.note(in.host.id, "host convert", fmt.Sprint("undo=", o.Undo))
-	db := w.databaseOf(in)
-	p := &migrationProcess{order: o, on: in, ends: time.Now().Add(w.takes)}
-	w.processes = append(w.processes, p)
-	if !o.Undo && !o.Checked && db.schema == newSchema {
-		p.gone, p.skipped = true, true
-		return
-	}
-	p.gone = true // it must not count as another attempt
-	result, fails := w.checkConversion(in, o)
-	p.gone, p.leaves = false, &result
-	db.schema = halfSchema
-	if fails {
-		p.failure = &model.AttemptFailure{Reason: "exit status 1", Retry: true}
-	}
-}
-
-// backUp returns the directory of a new backup.
-func (w *world) backUp(in *instance) string {
-	name := fmt.Sprint(len(w.backups))
-	w.backups = append(w.backups, w.databaseOf(in).content)
-	in.backups = append(in.backups, name)
-	return "/backup/" + name
-}
-
-var errHelperDown = errors.New("the root helper did not answer")
-
-// TakeStep implements host.Outages.
-func (h fakeHost) TakeStep(ctx context.Context, service, image string, o host.OutageOrder) (r host.Result, err error) {
-	w := h.w
-	err = h.with(ctx, service, func(in *instance) {
-		if o.Step != host.StepCheck {
-			w.note(h.m.id, "host", string(o.Step))
+	restored := w.backups[i].content
+	for _, lost := range db.writes {
+		if !slices.Contains(restored.writes, lost) {
+			w.checkDropped(id, lost)
 		}
-		switch o.Step {
-		case host.StepCheck:
-			if len(w.runningMigrations()) > 0 {
-				w.fail("%s asks a check while an attempt runs", h.m.id)
-			}
-			r.Pending = w.databaseOf(in).schema != newSchema
-		case host.StepHold, host.StepStop, host.StepRecall:
-			if w.unholdable == h.m {
-				r.Failure = "read-only file system"
-				return
-			}
-			in.held = true
-			in.stopped = in.stopped || o.Step != host.StepHold
-		case host.StepTry, host.StepStart:
-			w.release(in, image)
-		}
+	}
+	return restored, w.undoFailures >= 0
+}
+
+// checkDropped judges the loss of a write from the database.
+func (w *world) checkDropped(id string, lost write) {
+	if !lost.remote && !slices.Contains(w.ignored, model.IgnoreWrites) {
+		w.fail("%s drops the write %d without consent", id, lost.number)
+	}
+	inNamedCopy := slices.ContainsFunc(w.backups, func(b backup) bool {
+		named := slices.ContainsFunc(w.Upgrade.Outage.Copies, func(c model.ServiceBackup) bool {
+			return strings.HasSuffix(c.Path, "/"+b.name)
+		})
+		return named && slices.Contains(b.writes, lost)
 	})
-	return r, err
-}
-
-// release ends the hold of an instance, and starts it unless it runs that image.
-func (w *world) release(in *instance, image string) {
-	in.held = false
-	if !in.stopped && in.image == image && in.flaw != failsStart {
-		return
+	if !inNamedCopy && !slices.Contains(w.ignored, model.IgnoreBackup) {
+		w.fail("%s drops the write %d, and no named copy has it", id, lost.number)
 	}
-	if in.image != image {
-		in.kept, in.image = in.image, image
-	}
-	in.stopped = false
-	w.start(in, 0)
-	converting := func(peer *instance) bool { return peer != in && peer.runs() && peer.flaw != failsStart }
-	if w.atStart && w.databaseOf(in).schema != newSchema && !w.isOld(in) && slices.ContainsFunc(w.peers(in), converting) {
-		w.fail("%s converts the data beside another instance", in.host.id)
-	}
-}
-
-// cutPower stops a host with its attempt. At the boot, systemd starts the instance unless it is held.
-func (w *world) cutPower(m *member, d time.Duration) {
-	w.note("fault power-cut", m.id)
-	w.stop(m, d)
-	for _, p := range w.runningMigrations() {
-		if p.on.host == m {
-			w.killMigration(p)
-		}
-	}
-	in := m.instances[0]
-	in.stopped = in.held
-	w.start(in, time.Until(m.returns))
 }

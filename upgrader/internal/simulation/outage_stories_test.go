@@ -89,16 +89,16 @@ func (o *operator) take(command string) bool {
 	accepted := o.request(command, func(p *process) (err error) {
 		switch command {
 		case "start":
-			return controls(p).Start(p.ctx, []byte(`{"force":true,"probation":"1s","soak":"15s","deadline":"25s"}`), admin)
+			return controls(p).Start(p.ctx, []byte(`{"force":true,"probation":"1s","soak":"15s","deadline":"25s","ignore":["migrations"]}`), admin)
 		case "resume":
 			return controls(p).Resume(p.ctx, admin)
-		case "rollback":
-			return o.askRollback(p)
+		case "unstage":
+			_, err = controls(p).Unstage(p.ctx, admin)
+			return err
 		case "rollback --ignore data":
 			return o.restoreByHand(p)
 		}
-		_, err = controls(p).Unstage(p.ctx, admin)
-		return err
+		return o.followRollback(p, command)
 	})
 	if !accepted && o.leader != nil {
 		o.fail("the call offers %s, and that is refused", command)
@@ -106,20 +106,54 @@ func (o *operator) take(command string) bool {
 	return true
 }
 
-func (o *operator) askRollback(p *process) error {
-	p.set(&o.mayDrop, true)
-	return controls(p).Rollback(p.ctx, admin)
+// askRollback asks for a rollback that accepts no risk.
+func (o *operator) askRollback(p *process) error { return o.rollBackIgnoring(p, nil) }
+
+func (o *operator) rollBackIgnoring(p *process, risks []string) error {
+	unlock := o.lock()
+	if o.Upgrade != nil && o.Upgrade.Rollback == "" && !o.Upgrade.Outage.Active() { // no earlier consent is in effect
+		o.ignored = nil
+	}
+	o.asked = true
+	o.ignored = append(o.ignored, risks...)
+	unlock()
+	return controls(p).RollbackIgnoring(p.ctx, admin, risks)
+}
+
+// followRollback runs a rollback's command. If the hosts know of a start that the records lack, it runs the command
+// that the refusal names.
+func (o *operator) followRollback(p *process, command string) error {
+	var risks []string
+	if list, ignores := strings.CutPrefix(command, "rollback --ignore "); ignores {
+		risks = strings.Split(list, ",")
+	}
+	err := o.rollBackIgnoring(p, risks)
+	if err != nil && len(risks) == 0 && strings.Contains(err.Error(), "`theseus system upgrade "+withConsent+"`") {
+		return o.rollBackIgnoring(p, []string{model.IgnoreWrites})
+	}
+	return err
+}
+
+const withConsent = "rollback --ignore writes"
+
+// takeUndo follows the offered rollback that runs the undo.
+func (o *operator) takeUndo() {
+	if !o.take("rollback") {
+		o.mustTake(withConsent)
+	}
+	o.wait()
+	o.awaitRest()
 }
 
 // restoreByHand stops the instances, restores the old form of the data, and says so.
 func (o *operator) restoreByHand(p *process) error {
 	unlock := o.lock()
 	for _, in := range o.instances(0) {
-		in.stopped = true
+		in.stopped, in.worker = true, false
 		o.databaseOf(in).schema = oldSchema
 	}
 	unlock()
-	return controls(p).RollbackRestored(p.ctx, admin)
+	return controls(p).RollbackIgnoring(p.ctx, admin, []string{model.IgnoreData})
 }
 
 func (o *operator) mustTake(command string) {
@@ -135,6 +169,7 @@ func (o *operator) correct() {
 	o.number++
 	o.current.flaw = sound
 	o.failures, o.undoFailures = 0, 0
+	o.current.options.Ignore = []string{model.FindingMigrations} // its checks may find no work
 	o.acted()
 	o.begin()
 	o.wait()
@@ -143,13 +178,8 @@ func (o *operator) correct() {
 
 func TestOutage_GoesBackByItself(t *testing.T) {
 	for name, fault := range map[string]func(*operator){
-		"the build exits":     func(o *operator) { o.current.flaw = failsStart },
 		"the migration fails": func(o *operator) { o.failures = 1 },
 		"a hold fails":        func(o *operator) { o.unholdable = o.members[2] },
-		"it exits in its own conversion": func(o *operator) {
-			o.convertAtStart()
-			o.current.flaw = failsStart
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			playOutage(t, 1, func(o *operator) {
@@ -179,6 +209,12 @@ func (o *operator) convertAtStart() {
 // Every fault that calls a person is tried with every way out.
 func TestOutage_WaysOut(t *testing.T) {
 	faults := map[string]func(*operator){
+		"the build exits": func(o *operator) { o.current.flaw = failsStart },
+		"it exits in its own conversion": func(o *operator) {
+			o.convertAtStart()
+			o.current.flaw = failsStart
+		},
+		"the copy fails":            func(o *operator) { o.failures, o.copyFailures = 1, 1 },
 		"it answers and then fails": func(o *operator) { o.current.flaw = failsLate },
 		"it is never healthy":       func(o *operator) { o.current.flaw = unhealthy },
 		"the undo fails":            func(o *operator) { o.failures, o.undoFailures = 1, 1 },
@@ -187,12 +223,12 @@ func TestOutage_WaysOut(t *testing.T) {
 	ways := map[string]func(*operator) (version int){
 		"again":     func(o *operator) int { o.mustTake("start"); return 1 },
 		"corrected": func(o *operator) int { o.mustTake("unstage"); o.correct(); return 2 },
-		"undo":      func(o *operator) int { o.mustTake("rollback"); return 0 },
+		"undo":      func(o *operator) int { o.takeUndo(); return 0 },
 		"by hand":   func(o *operator) int { o.mustTake("rollback --ignore data"); return 0 },
 		"undo after unstage": func(o *operator) int {
 			o.mustTake("unstage")
 			o.stage(serviceUpgrade)
-			o.mustTake("rollback")
+			o.takeUndo()
 			return 0
 		},
 	}
@@ -243,11 +279,11 @@ func TestOutage_RollbackNeedsItsHosts(t *testing.T) {
 		o.awaitRest()
 		o.cutPower(o.members[0], time.Minute) // it has the backup
 		o.idle(10 * time.Second)
-		if o.request("rollback", o.askRollback) {
+		if o.request("rollback", func(p *process) error { return o.followRollback(p, withConsent) }) {
 			o.fail("the rollback stops the service, although its undo cannot run")
 		}
 		o.idle(time.Minute)
-		o.mustTake("rollback")
+		o.mustTake(withConsent)
 		o.checkServing(0)
 	})
 }
@@ -292,6 +328,7 @@ func TestOutage_Sweep(t *testing.T) {
 func (o *operator) playDrawnOutage() {
 	o.current.flaw = pick(o.rng, sound, sound, failsStart, unhealthy, failsLate)
 	o.failures, o.undoFailures = pick(o.rng, 0, 0, 1), pick(o.rng, 0, 0, 1)
+	o.copyFailures = pick(o.rng, 0, 0, 0, 1)
 	if oneIn(o.rng, 5) {
 		o.convertAtStart()
 	}
@@ -324,6 +361,7 @@ func (o *operator) playDrawnOutage() {
 		if up == nil {
 			o.number++
 			o.current.flaw = sound
+			o.current.options.Ignore = []string{model.FindingMigrations}
 			o.acted()
 			o.begin()
 			continue
@@ -334,7 +372,8 @@ func (o *operator) playDrawnOutage() {
 
 // takeAny follows one of the ways out that the present call offers.
 func (o *operator) takeAny() {
-	ways := []string{"resume", "start", "unstage", "rollback", "rollback --ignore data"}
+	ways := []string{"resume", "start", "unstage", "rollback", withConsent, "rollback --ignore writes,backup",
+		"rollback --ignore backup", "rollback --ignore data"}
 	o.rng.Shuffle(len(ways), func(i, k int) { ways[i], ways[k] = ways[k], ways[i] })
 	if !slices.ContainsFunc(ways, o.take) {
 		o.fail("the call offers no way out: %+v", report.Waiting(o.Picture))
@@ -360,7 +399,10 @@ func (o *operator) disturbOutage() {
 		o.idle(time.Duration(o.rng.IntN(24)) * tick)
 		m := pick(o.rng, o.target(), o.members[0]) // the first host makes the backup, migrates and starts first
 		away := pick(o.rng, tick, 3*time.Second, 40*time.Second)
-		switch event := pick(o.rng, "crash", "power-cut", "helper", "split", "kill", "pause", "rollback", "stop"); event {
+		switch event := pick(o.rng, "crash", "power-cut", "helper", "split", "kill", "pause", "rollback", "stop",
+			"consent", "job", "worker", "by-hand", "remote"); event {
+		case "job", "worker", "by-hand", "remote":
+			o.interfere(event, m.instances[0])
 		case "crash":
 			o.note("fault crash", m.id)
 			o.stop(m, away)
@@ -376,11 +418,12 @@ func (o *operator) disturbOutage() {
 				o.note("fault kill", p.on.host.id)
 				o.killMigration(p)
 			}
-		case "rollback":
+		case "rollback", "consent":
 			if o.Upgrade != nil && o.Upgrade.Status() != "working" {
 				o.acted()
 			}
-			o.request(event, o.askRollback)
+			risks := map[string][]string{"consent": {model.IgnoreWrites}}[event]
+			o.request(event, func(p *process) error { return o.rollBackIgnoring(p, risks) })
 		case "pause":
 			o.control(event, (*control.Service).Pause)
 		case "stop":
@@ -393,6 +436,29 @@ func (o *operator) disturbOutage() {
 		})
 	})
 	o.idle(5 * time.Second)
+}
+
+// interfere waits for a migration, and lets a writer that Theseus has not started take writes meanwhile.
+func (o *operator) interfere(writer string, in *instance) {
+	migrates := func() bool {
+		return slices.ContainsFunc(o.runningMigrations(), func(p *migrationProcess) bool { return !p.order.Undo })
+	}
+	for end := time.Now().Add(5 * time.Second); o.failure == nil && !migrates(); o.wait() {
+		if time.Now().After(end) {
+			return
+		}
+	}
+	switch writer {
+	case "job":
+		o.runJob(in)
+	case "worker":
+		o.startWorker(in)
+	case "by-hand":
+		o.startByHand(in)
+	case "remote":
+		o.note("fault remote write")
+		o.takeWrite(o.databaseOf(in), true)
+	}
 }
 
 // split cuts a member off for a while. Its daemon, its instance and its attempt go on.

@@ -72,7 +72,7 @@ func (w *world) boot(m *member) {
 		System: system, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
 		PackageSources: p.packageSources, PackageStamp: p.packageStamp,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
-	p.migrator = servicework.NewMigrator(p.agent.Services.Config, fakeHost{p})
+	p.migrator = servicework.NewMigrator(p.agent.Services, fakeHost{p})
 	p.keeper = servicework.NewKeeper(p.agent.Executor, fakeHost{p})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,

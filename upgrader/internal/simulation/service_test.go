@@ -36,8 +36,7 @@ type instance struct {
 
 	stoppedByHand bool
 
-	held    bool // by an outage
-	backups []string
+	outageInstance
 
 	leads   bool
 	elected time.Time

@@ -170,6 +170,9 @@ func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
 	r.ClusterFrom = got.ClusterFrom
 	r.Fronts = orNil(s.Fronts)
+	if s.Held {
+		r.Hold = &s.Hold
+	}
 	if got.ListsPeers {
 		r.Peers = append([]string{}, strings.Fields(got.Peers)...) // nil would keep the earlier list
 	}

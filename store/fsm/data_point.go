@@ -1,0 +1,64 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/outage"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file keeps the points of no return of the services' data. A host that comes with an older version is held.
+
+// addPoints replaces the earlier points of the same clusters.
+func addPoints(d *model.ServiceData, points []model.DataPoint) {
+	for _, p := range points {
+		d.Points = slices.DeleteFunc(d.Points, func(old model.DataPoint) bool {
+			return old.Service == p.Service && old.Cluster == p.Cluster
+		})
+		d.Points = append(d.Points, p)
+	}
+}
+
+// passPoints is called for an upgrade whose offline migrations can no longer be undone.
+func passPoints(e entry, u *model.Upgrade) error {
+	if u.Outage == nil || !u.Outage.Observed {
+		return nil
+	}
+	estate, err := NewView(e.tx).Brief().estate()
+	if err != nil {
+		return err
+	}
+	return changeServiceData(e, func(d *model.ServiceData) error {
+		addPoints(d, outage.Points(u.Outage, estate.Members))
+		return nil
+	})
+}
+
+// passContractPoint is called for an attempt that may have changed data. A contract migration removes what earlier
+// versions need.
+func passContractPoint(e entry, j model.Job, cluster string) error {
+	if j.Migration.Phase != model.Contract {
+		return nil
+	}
+	s := j.OfService()
+	return changeServiceData(e, func(d *model.ServiceData) error {
+		addPoints(d, []model.DataPoint{{Service: s.Service, Cluster: cluster, Version: s.Version}})
+		return nil
+	})
+}
+
+// dropPointsAbove drops the points that would bar the old version of an outage, if an operator has restored its data.
+func dropPointsAbove(e entry, o *model.Outage) error {
+	if !o.Observed || !o.Restored {
+		return nil
+	}
+	return changeServiceData(e, func(d *model.ServiceData) error {
+		d.Points = slices.DeleteFunc(d.Points, func(p model.DataPoint) bool {
+			return slices.ContainsFunc(o.Instances, func(in model.OutageInstance) bool {
+				return in.Service == p.Service && in.Cluster == p.Cluster && manifest.Lower(in.From, p.Version)
+			})
+		})
+		return nil
+	})
+}
