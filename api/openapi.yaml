@@ -1520,6 +1520,20 @@ components:
                 next: {type: boolean, description: the next turn passes it}
             undo-warning: {type: string, description: "the writes that a rollback may drop, after an offline migration"}
             unstage-warning: {type: string, description: what becomes of an outage if its upgrade is unstaged}
+            undo-risks:
+              type: array
+              description: what a rollback must have in its parameter ignore
+              items: {type: string, enum: [writes, backup]}
+            rollback-copies:
+              type: array
+              description: the copies of a service's data that rollbacks have made before their undo, oldest first
+              items:
+                type: object
+                properties:
+                  service: {type: string}
+                  member: {type: string}
+                  path: {type: string}
+                  run: {type: integer}
             service-backups:
               type: array
               items:

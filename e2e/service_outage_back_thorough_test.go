@@ -71,9 +71,13 @@ var waysOut = []struct {
 		l.wantCount("backup", 1)
 		l.running = r
 	}},
-	{"corrected", func(l tillLab, _ badEnd, _ lab.TillRelease) {
+	{"corrected", func(l tillLab, end badEnd, _ lab.TillRelease) {
 		l.theseus(0, "system upgrade unstage")
-		l.ship(lab.TillRelease{}, 0, shipNow)
+		options := shipNow
+		if end.served { // its checks find no work
+			options += " --ignore migrations"
+		}
+		l.ship(lab.TillRelease{}, 0, options)
 		l.wantCount("backup", 1)
 	}},
 	{"undo", takeUndo},
@@ -102,7 +106,8 @@ func takeUndo(l tillLab, end badEnd, r lab.TillRelease) {
 		wantWords(l.t, out, "has no undo", "--ignore data")
 		takeRestore(l, end, r)
 	case end.served:
-		wantWords(l.t, l.rollBack(""), "may drop all writes since", "rolled back to "+l.running.Version())
+		wantWords(l.t, l.theseus(6, "system upgrade rollback"), "may drop all writes since", "the backup is ", " old")
+		wantWords(l.t, l.rollBack(), "rolled back to "+l.running.Version())
 	default:
 		wantWords(l.t, l.theseus(0, "system upgrade rollback"), "rolled back to "+l.running.Version())
 	}
@@ -146,19 +151,19 @@ func TestOutage_Requests(t *testing.T) {
 	requests := map[string]func(l tillLab, s outageStage, early bool){
 		"rollback": func(l tillLab, s outageStage, early bool) {
 			_, _, wait := l.shipUntil(s, "")
-			rolledBack := l.launch("system upgrade rollback")
-			l.awaitRun(func(s lab.Status) bool { return s.Back != "" })
+			command := "system upgrade rollback"
 			mayServe := s.name == model.OutageTrying || s.name == model.OutageStarting
 			if mayServe {
-				l.closeGate("return")
+				l.theseus(6, command)
+				command = withConsent
 			}
+			rolledBack := l.launch(command)
+			l.awaitRun(func(s lab.Status) bool { return s.Back != "" })
 			l.openGate(s.gate)
-			if mayServe {
-				l.awaitEvents("at-return", 1)
-				check(l.t, l.till.ForgetWrites())
-				l.openGate("return")
-			}
 			rolledBack(0)
+			if mayServe {
+				l.excuseCopies()
+			}
 			wait(7)
 			if early {
 				l.wantCount("migrate", 0)

@@ -34,7 +34,7 @@ func TestOutage_KilledAtEveryPoint(t *testing.T) {
 
 				l.restartArmed(points)
 				l.awaitHealthy("till")
-				l.rollBack("")
+				l.rollBack()
 				l.wantOrder("undo")
 				if !slices.Contains([]string{"outage-hold", "outage-stop", "outage-try"}, name) {
 					l.wantCrashes(points)
@@ -51,6 +51,10 @@ type outageFault struct {
 	// codes holds the possible exit codes in the stages where the fault changes the outcome.
 	codes map[model.OutageStage][]int
 }
+
+// A host that has rebooted cannot show that nothing was started.
+var afterReboot = map[model.OutageStage][]int{model.OutageBackingUp: {7}, model.OutageMigrating: {8},
+	model.OutageCopying: {8}, model.OutageUndoing: {8}}
 
 var outageFaults = []outageFault{
 	{"daemon", func(l tillLab, h *lab.Host, gate string) {
@@ -72,7 +76,7 @@ var outageFaults = []outageFault{
 		check(l.t, h.PowerOff(testContext(l.t)))
 		l.openGate(gate)
 		check(l.t, h.PowerOn(testContext(l.t)))
-	}, map[model.OutageStage][]int{model.OutageMigrating: {8}, model.OutageUndoing: {8}}},
+	}, afterReboot},
 	{"all power", func(l tillLab, _ *lab.Host, gate string) {
 		for _, h := range l.Hosts {
 			check(l.t, h.PowerOff(testContext(l.t)))
@@ -81,7 +85,7 @@ var outageFaults = []outageFault{
 		for _, h := range l.Hosts {
 			check(l.t, h.PowerOn(testContext(l.t)))
 		}
-	}, map[model.OutageStage][]int{model.OutageMigrating: {8}, model.OutageUndoing: {8}}},
+	}, afterReboot},
 	{"split", func(l tillLab, h *lab.Host, gate string) {
 		check(l.t, h.CutLink(testContext(l.t)))
 		l.openGate(gate)
@@ -118,13 +122,10 @@ func TestOutage_FaultInEveryStage(t *testing.T) {
 				l.theseus(0, "system upgrade "+file+shipHeld)
 				check(t, l.till.Judge())
 				l.closeGate("drain")
-				l.closeGate("return")
-				wait := l.launch("system upgrade rollback")
+				wait := l.launch(withConsent)
 				f.strike(l, l.awaitEvents("at-drain", 1), "drain")
-				l.awaitEvents("at-return", 1)
-				check(t, l.till.ForgetWrites())
-				l.openGate("return")
 				wait(0)
+				l.excuseCopies()
 			})
 		})
 	}
@@ -143,7 +144,7 @@ func (l tillLab) strikeIn(s outageStage, f outageFault) {
 		codes = []int{7}
 	}
 	code, _ := wait(codes...)
-	if code != 8 {
+	if code != 8 && s.name != model.OutageBackingUp {
 		l.wantCount("migrate", 1)
 	}
 	switch {
@@ -158,14 +159,9 @@ func (l tillLab) strikeIn(s outageStage, f outageFault) {
 		l.running = r
 	case code == 8:
 		l.wantHeld(l.Hosts...)
-		l.theseus(0, "system upgrade rollback")
-	}
-}
-
-func (l tillLab) wantCount(event string, want int) {
-	l.t.Helper()
-	if hosts := l.hostsWith(event); len(hosts) != want {
-		l.t.Errorf("the event %s came from %q, want it %d times", event, hosts, want)
+		l.awaitHostsOnline()
+		wantWords(l.t, l.theseus(6, "system upgrade rollback"), withConsent)
+		l.rollBack()
 	}
 }
 

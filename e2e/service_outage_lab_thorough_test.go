@@ -5,6 +5,7 @@ package e2e
 import (
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,11 +69,12 @@ var (
 	inMigrating = outageStage{model.OutageMigrating, "migrate", ""}
 	inTrying    = outageStage{model.OutageTrying, "first", ""}
 	inStarting  = outageStage{model.OutageStarting, "others", ""}
-	inUndoing   = outageStage{model.OutageUndoing, "undo", "exits"}
-	inReturning = outageStage{model.OutageReturning, "return", "exits"}
+	inCopying   = outageStage{model.OutageCopying, "copy", "breaks"}
+	inUndoing   = outageStage{model.OutageUndoing, "undo", "breaks"}
+	inReturning = outageStage{model.OutageReturning, "return", "breaks"}
 
 	outageStages = []outageStage{
-		inHolding, inStopping, inBackingUp, inMigrating, inTrying, inStarting, inUndoing, inReturning,
+		inHolding, inStopping, inBackingUp, inMigrating, inTrying, inStarting, inCopying, inUndoing, inReturning,
 	}
 )
 
@@ -114,20 +116,6 @@ func (l tillLab) wantHeld(hosts ...*lab.Host) {
 	}
 }
 
-// rollBack asks for a rollback, which may drop writes.
-func (l tillLab) rollBack(options string) string {
-	l.t.Helper()
-	check(l.t, l.till.Judge())
-	l.closeGate("return")
-	l.clearEvents()
-	wait := l.launch("system upgrade rollback" + options)
-	l.awaitEvents("at-return", 1)
-	check(l.t, l.till.ForgetWrites())
-	l.openGate("return")
-	_, out := wait(0)
-	return out
-}
-
 // shipHeld is like shipNow, but a rollback stays possible.
 const shipHeld = " --yes --probation 1s --hold"
 
@@ -142,11 +130,12 @@ func (l tillLab) ship(r lab.TillRelease, code int, options string) (_ lab.TillRe
 	return r, output
 }
 
-// restoreByHand stops the instances, and restores the newest backup of n1.
+// restoreByHand stops the instances, and restores the newest backup of n1 that has the running schema.
 func (l tillLab) restoreByHand() {
 	l.t.Helper()
 	l.onEach("systemctl stop till.socket till")
-	l.on(l.Hosts[0], `cp "$(ls -dt /var/backups/theseus-services/till/*/ | sed -n 1p)"* /share/db
+	l.on(l.Hosts[0], `cd /var/backups/theseus-services/till
+		cp "$(dirname "$(grep -lx `+strconv.Itoa(l.running.Schema)+` $(ls -t */schema) | sed -n 1p)")"/* /share/db
 		echo return >/share/next`)
 }
 

@@ -63,14 +63,47 @@ func (l tillLab) wantOrder(want string) {
 	}
 }
 
+const withConsent = "system upgrade rollback --ignore writes"
+
+// rollBack asks for a rollback that may drop writes. Those must be in the copy that its result names.
+func (l tillLab) rollBack() string {
+	l.t.Helper()
+	check(l.t, l.till.Judge())
+	l.clearEvents()
+	out := l.theseus(0, withConsent)
+	wantWords(l.t, out, l.excuseCopies())
+	return out
+}
+
+// excuseCopies accepts the loss of the writes that are in the named copies, and returns the path of the last one.
+func (l tillLab) excuseCopies() string {
+	l.t.Helper()
+	copies := l.awaitRun(func(s lab.Status) bool { return s.Status != "working" }).RollbackCopies
+	if len(copies) == 0 {
+		l.t.Fatal("the result names no copy")
+	}
+	check(l.t, l.till.Excuse(testContext(l.t), copies))
+	return copies[len(copies)-1].Path
+}
+
 func TestService_Outage(t *testing.T) {
 	t.Parallel()
 	l := newTillLab(t, v100)
 
-	_, file := l.release(lab.TillRelease{Fault: "exits"})
+	_, file := l.release(lab.TillRelease{Fault: "breaks"})
 	wantWords(t, l.theseus(7, "system upgrade "+file+shipNow), "rolled back to 1.0.0", "exit status 1")
 	l.wantServing(l.running)
-	l.wantOrder("backup migrate undo worker-start worker-start worker-start")
+	l.wantOrder("backup migrate copy undo worker-start worker-start worker-start")
+	l.theseus(0, "system upgrade unstage")
+
+	l.clearEvents()
+	_, file = l.release(lab.TillRelease{Fault: "exits"})
+	wantWords(t, l.theseus(8, "system upgrade "+file+shipNow+" --on-failure rollback"), withConsent)
+	wantWords(t, l.theseus(6, "system upgrade rollback"), withConsent)
+	l.wantOrder("backup migrate till-start")
+	l.wantCount("undo", 0)
+	l.rollBack()
+	l.wantServing(l.running)
 	l.theseus(0, "system upgrade unstage")
 
 	l.clearEvents()
@@ -82,5 +115,12 @@ func TestService_Outage(t *testing.T) {
 	first := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "till-start" })
 	if next := events[first+1]; next != (lab.Event{Host: events[first].Host, Name: "undrain"}) {
 		t.Errorf("%v came before the first instance was healthy", next)
+	}
+}
+
+func (l tillLab) wantCount(event string, want int) {
+	l.t.Helper()
+	if hosts := l.hostsWith(event); len(hosts) != want {
+		l.t.Errorf("the event %s came from %q, want it %d times", event, hosts, want)
 	}
 }

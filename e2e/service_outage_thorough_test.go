@@ -65,7 +65,7 @@ func TestOutage_Start(t *testing.T) {
 		}
 		defer l.fail("two")()
 		l.ship(lab.TillRelease{Migrations: migrations}, 7, shipNow)
-		l.wantOrder("backup one two un-two un-one")
+		l.wantOrder("backup one two backup un-two un-one")
 		l.wantCount("un-skipped", 0)
 		l.wantCount("un-unreached", 0)
 	})
@@ -129,7 +129,7 @@ func TestOutage_Start(t *testing.T) {
 			return !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Healthy })
 		})
 		l.theseus(0, "jobs run schema")
-		l.awaitOn(l.Hosts[0], "theseus jobs list -o table | grep 'not known to be stopped on n1, n2, n3'")
+		l.awaitOn(l.Hosts[0], "theseus jobs list -o table | grep 'till is not stopped on n'")
 
 		l.onEach("systemctl stop till.socket till")
 		mend()
@@ -177,7 +177,7 @@ func TestOutage_FirstInstance(t *testing.T) {
 			printf '[Service]\nRestart=always\n' >/etc/systemd/system/worker.service.d/restart.conf
 			systemctl daemon-reload; systemctl kill --signal KILL worker`)
 		l.awaitOn(l.Hosts[0], "systemctl show worker --property NRestarts | grep -x NRestarts=1; ls /run/worker/version")
-		l.ship(lab.TillRelease{Fault: "exits"}, 7, shipNow)
+		l.ship(lab.TillRelease{Fault: "breaks"}, 7, shipNow)
 		l.on(l.Hosts[0], "systemctl is-active worker")
 	})
 	l.step("never healthy", func(t *testing.T, l tillLab) {
@@ -187,9 +187,11 @@ func TestOutage_FirstInstance(t *testing.T) {
 		wantWords(t, out, "not healthy within 2s", "may have taken writes")
 		l.wantHeld(l.Hosts...)
 		l.theseus(0, "system upgrade unstage")
-		l.ship(lab.TillRelease{Fault: "exits"}, 8, shipNow)
+		_, file := l.release(lab.TillRelease{Fault: "exits"})
+		wantWords(t, l.theseus(6, "system upgrade "+file+shipNow), "its checks find no work", "--ignore migrations")
+		l.theseus(8, "system upgrade --staged"+shipNow+" --ignore migrations")
 		l.wantCount("undo", 0)
-		l.theseus(0, "system upgrade rollback")
+		l.rollBack()
 	})
 	l.step("converts", func(t *testing.T, l tillLab) {
 		l.on(l.Hosts[0], "echo first >/share/next")
@@ -197,8 +199,9 @@ func TestOutage_FirstInstance(t *testing.T) {
 		l.wantOrder("till-stop till-stop till-stop backup till-start till-start till-start")
 	})
 	l.step("exits while it converts", func(t *testing.T, l tillLab) {
-		l.ship(lab.TillRelease{Fault: "exits", Migrations: convertsAtStart}, 7, shipNow)
-		l.wantOrder("backup undo")
+		l.ship(lab.TillRelease{Fault: "exits", Migrations: convertsAtStart}, 8, shipNow)
+		l.wantCount("undo", 0)
+		l.rollBack()
 	})
 	l.step("fails in the soak", func(t *testing.T, l tillLab) {
 		r, file := l.release(lab.TillRelease{})
@@ -209,7 +212,7 @@ func TestOutage_FirstInstance(t *testing.T) {
 			t.Fatalf("the writes of the soak were dropped: %s", s.Final)
 		}
 		wantWords(t, l.theseus(0, "system upgrade why"), "may drop all writes since")
-		l.rollBack("")
+		l.rollBack()
 	})
 }
 
@@ -234,7 +237,7 @@ func TestOutage_TwoServices(t *testing.T) {
 		}
 	}
 	l.step("back", func(t *testing.T, l tillLab) {
-		l.ship(lab.TillRelease{Fault: "exits", Services: twoServices}, 7, shipNow+accept)
+		l.ship(lab.TillRelease{Fault: "breaks", Services: twoServices}, 7, shipNow+accept)
 		l.wantOrder("web-stop web-stop web-stop migrate undo web-start web-start web-start")
 		wantWeb(l, "1.0.99")
 	})
@@ -251,7 +254,7 @@ func TestOutage_TwoServices(t *testing.T) {
 	})
 	l.step("rollback", func(t *testing.T, l tillLab) {
 		l.ship(lab.TillRelease{Services: twoServices}, 0, shipHeld+accept)
-		l.rollBack("")
+		l.rollBack()
 		wantWeb(l, l.running.Version())
 	})
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,9 +19,19 @@ import (
 
 // outageScenario describes a release of lab.Till with an offline migration.
 type outageScenario struct {
-	exits  bool // the build exits at its start
+	fault  string // as in lab.TillRelease
+	writer writer
 	wayOut wayOut
 }
+
+// writer takes a write during the migration, and is not started by Theseus.
+type writer string
+
+const (
+	noWriter writer = "no other writer"
+	byHand   writer = "a job without its hold"
+	remote   writer = "a writer on another machine"
+)
 
 // wayOut is an operator's choice after an outage that has failed.
 type wayOut string
@@ -27,18 +39,24 @@ type wayOut string
 const (
 	startAgain wayOut = "start again"
 	correct    wayOut = "a corrected package"
-	rollBack   wayOut = "rollback" // replaced by correct if it may drop writes
+	rollBack   wayOut = "rollback"
 )
 
 // longSilence exceeds the time for which an outage waits for a host before its migration.
 const longSilence = 35 * time.Second
 
 func drawOutage(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
-	o := &outageScenario{exits: r.IntN(3) == 0, wayOut: one(r, []wayOut{startAgain, correct, rollBack})}
-	build, gates := "good", []string{"prepare", "drain", "backup", "migrate", "migrate", "first", "others", "undrain"}
-	if o.exits {
-		build, gates = "exits", []string{"migrate", "first", "undo", "undo", "return"}
+	o := &outageScenario{fault: one(r, []string{"", "", "exits", "breaks"}), writer: noWriter,
+		wayOut: one(r, []wayOut{startAgain, correct, rollBack})}
+	gates := []string{"prepare", "drain", "backup", "migrate", "migrate", "first", "others", "undrain"}
+	switch o.fault {
+	case "exits":
+		gates = []string{"migrate", "first"}
 		o.wayOut = one(r, []wayOut{correct, rollBack})
+	case "breaks":
+		gates = []string{"migrate", "copy", "undo", "undo", "return"}
+		o.wayOut = one(r, []wayOut{correct, rollBack})
+		o.writer = one(r, []writer{noWriter, byHand, remote})
 	}
 	h := &hostScenario{outage: o}
 	fault := h.drawFault(r, gates, nil, 1)
@@ -46,7 +64,13 @@ func drawOutage(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 		h.length += longSilence
 		fault += " and " + longSilence.String()
 	}
-	s.hosts, s.what = h, fmt.Sprintf("%s: %s; else %s", build, fault, o.wayOut)
+	s.hosts, s.what = h, fmt.Sprintf("%s, %s: %s; else %s", cmp.Or(o.fault, "good"), o.writer, fault, o.wayOut)
+}
+
+// writeOf holds the command by which each writer takes its write. The migration runs it, so that it comes in time.
+var writeOf = map[writer]string{
+	byHand: "rm /etc/systemd/system/worker.service.d/theseus-hold-*; $THESEUS_NEW/opt/till/till job",
+	remote: "$THESEUS_NEW/opt/till/till job",
 }
 
 // outageRun is the subject of the kind host-outage.
@@ -58,15 +82,18 @@ func (t outageRun) setUp(context.Context) error {
 }
 
 func (t outageRun) play(ctx context.Context) (outcome string, err error) {
-	next := lab.TillRelease{Schema: t.serving.Schema + 1, Patch: 2 * t.n}
-	if t.outage.exits {
-		next.Fault = "exits"
+	next := lab.TillRelease{Schema: t.serving.Schema + 1, Patch: 2 * t.n, Fault: t.outage.fault}
+	if t.outage.writer != noWriter {
+		next.Migrations = strings.Replace(lab.TillMigration, "run: ", "run: "+writeOf[t.outage.writer]+"; ", 1)
 	}
 	if err := t.stage(ctx, next); err != nil {
 		return "not begun", err
 	}
 	s, err := t.shipWithFault(ctx)
 	outcome = string(s.Outcome)
+	if err == nil && t.outage.writer == remote {
+		err = t.till.Excuse(ctx, s.RollbackCopies)
+	}
 	switch {
 	case err != nil:
 		return outcome, err
@@ -75,8 +102,8 @@ func (t outageRun) play(ctx context.Context) (outcome string, err error) {
 	case s.Final == "":
 		return outcome, errors.New("the run has failed without a reason")
 	case s.Back != model.BackDone:
-		outcome += ", then " + string(t.wayOutOf(s))
-		err = t.takeWayOut(ctx, s, next)
+		outcome += ", then " + string(t.outage.wayOut)
+		err = t.takeWayOut(ctx, next)
 	}
 	if !t.injected.Load() {
 		outcome += ", no fault"
@@ -96,7 +123,8 @@ func (t outageRun) stage(ctx context.Context, r lab.TillRelease) error {
 }
 
 func (t outageRun) startStaged(ctx context.Context) error {
-	return t.theseus(ctx, "system", "upgrade", "start", "--force", "--soak=0s", "--probation="+t.probation.String())
+	return t.theseus(ctx, "system", "upgrade", "start", "--force", "--ignore=migrations", "--soak=0s",
+		"--probation="+t.probation.String())
 }
 
 func (t outageRun) shipWithFault(ctx context.Context) (lab.Status, error) {
@@ -143,18 +171,23 @@ func (t outageRun) awaitMembers(ctx context.Context) error {
 	})
 }
 
-func (t outageRun) wayOutOf(s lab.Status) wayOut {
-	if t.outage.wayOut == rollBack && s.UndoWarning != "" {
-		return correct
+// rollBackWithConsent accepts the loss of writes. The judge then looks for them in the named copies.
+func (t outageRun) rollBackWithConsent(ctx context.Context) error {
+	if err := t.theseus(ctx, "system", "upgrade", "rollback", "--ignore=writes"); err != nil {
+		return err
 	}
-	return t.outage.wayOut
+	s, err := t.awaitRun(ctx)
+	if err != nil {
+		return err
+	}
+	return t.till.Excuse(ctx, s.RollbackCopies)
 }
 
 // takeWayOut ends a failed upgrade without a fault.
-func (t outageRun) takeWayOut(ctx context.Context, s lab.Status, next lab.TillRelease) error {
-	switch t.wayOutOf(s) {
+func (t outageRun) takeWayOut(ctx context.Context, next lab.TillRelease) error {
+	switch t.outage.wayOut {
 	case rollBack:
-		return t.theseus(ctx, "system", "upgrade", "rollback")
+		return t.rollBackWithConsent(ctx)
 	case correct:
 		next = lab.TillRelease{Schema: next.Schema, Patch: next.Patch + 1}
 		if err := t.theseus(ctx, "system", "upgrade", "unstage"); err != nil {

@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/model"
 )
 
 //go:embed till.sh
@@ -17,14 +19,15 @@ var tillProgram string
 // Till is an adopted service on every host of a Network, whose instances write to one database. A release works only on
 // its own schema. Each host also has a socket unit for it, and a worker that requires it.
 //
-// Its commands write events, and wait at the gates prepare, drain, backup, migrate, undo and undrain. A start waits at
+// Its commands write events, and wait at the gates prepare, drain, backup, migrate, copy, undo and undrain. A start waits at
 // the gate first or others after a migration, and at the gate return after an undo.
 type Till struct{ *Network }
 
 // TillRelease describes a package of a Till.
 type TillRelease struct {
 	Schema, Patch int
-	// Fault is "exits" for a build that exits at its start, or "converts" for one that sets the schema itself.
+	// Fault is "exits" for a build that exits at its start, "breaks" for one whose migration fails, or "converts" for
+	// one that sets the schema itself.
 	Fault string
 	// Services replaces the manifest's unit and files, and Migrations replaces TillMigration.
 	Services, Migrations string
@@ -70,7 +73,7 @@ theseus service adopt /share/till-1.0.0.zip --yes`
 // InstallTill starts and adopts version 1.0.0. Call InstallEvents and SetUpTheseus first.
 func (n *Network) InstallTill(ctx context.Context) (Till, error) {
 	s := Till{n}
-	const create = "cd /share; mkdir db; echo 1 >db/schema; echo return >next; touch db/rows acknowledged violations"
+	const create = "cd /share; mkdir db; echo 1 >db/schema; echo return >next; touch db/rows acknowledged copied violations"
 	if _, err := n.Hosts[0].Run(ctx, create); err != nil {
 		return s, err
 	}
@@ -103,11 +106,12 @@ func (s Till) Build(ctx context.Context, r TillRelease) (file string, err error)
 	return s.shared(name + ".zip"), err
 }
 
-// Judge returns the rules that the service has seen broken, and the acknowledged writes that its database lacks.
+// Judge returns the rules that the service has seen broken, and the acknowledged writes that its database lacks,
+// unless they are in a copy that was given to Excuse.
 func (s Till) Judge() error {
 	var texts []string
 	// A row is written before it is acknowledged, so the rows are read last.
-	for _, name := range []string{"violations", "acknowledged", "db/rows"} {
+	for _, name := range []string{"violations", "acknowledged", "db/rows", "copied"} {
 		text, err := os.ReadFile(s.shared(name))
 		if err != nil {
 			return err
@@ -119,7 +123,7 @@ func (s Till) Judge() error {
 		broken = append(broken, errors.New(strings.TrimSpace(line)))
 	}
 	stored := map[string]bool{}
-	for row := range strings.Lines(texts[2]) {
+	for row := range strings.Lines(texts[2] + texts[3]) {
 		stored[row] = true
 	}
 	lost := 0
@@ -140,7 +144,22 @@ func (s Till) Writes() (int, error) {
 	return strings.Count(string(text), "\n"), err
 }
 
-// ForgetWrites excuses the loss of all writes so far, as when an operator has accepted it.
+// Excuse accepts the loss of the writes that are in the copies of a rollback. Call it only after a request that has
+// ignored writes, or for a writer that no host can see.
+func (s Till) Excuse(ctx context.Context, copies []model.ServiceBackup) error {
+	for _, c := range copies {
+		i := slices.IndexFunc(s.Hosts, func(h *Host) bool { return h.Name == c.Member })
+		if i < 0 {
+			return fmt.Errorf("the copy %s is on the unknown host %q", c.Path, c.Member)
+		}
+		if _, err := s.Hosts[i].Run(ctx, "cat "+c.Path+"/rows >>/share/copied"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ForgetWrites excuses the loss of all writes so far, as when an operator has restored the data by hand.
 func (s Till) ForgetWrites() error { return os.Truncate(s.shared("acknowledged"), 0) }
 
 // tillServes is a script that succeeds if a host runs all units in the version $V, and holds none.

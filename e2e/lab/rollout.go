@@ -30,7 +30,8 @@ type Status struct {
 	Service          string                `json:"service"`
 	NeedsOperator    bool                  `json:"needs-operator"`
 	RollbackPossible bool                  `json:"rollback-possible"`
-	UndoWarning      string                `json:"undo-warning"`
+	UndoRisks        []string              `json:"undo-risks"`
+	RollbackCopies   []model.ServiceBackup `json:"rollback-copies"`
 	ServiceBackups   []model.ServiceBackup `json:"service-backups"`
 	Point            struct {
 		When   []string

@@ -57,16 +57,21 @@ serve) # /share/next names the gate of the next start
 work)
 	open "$2"
 	write "$2" ;;
+job) # one write, on any schema
+	read -r id </proc/sys/kernel/random/uuid
+	echo "$id" >>$db/rows
+	echo "$id" >>/share/acknowledged ;;
 healthy)
 	[ -e "/run/$2/version" ] && ! fails "healthy-$VERSION" ;;
 hook)
 	event "$2"
 	gate "$2"
 	! fails "$2" ;;
-backup)
-	event backup
-	gate backup
-	! fails backup || exit 1
+backup) # after a migration, it is the copy of a rollback
+	case $(cat $db/schema) in half | "$SCHEMA") name=copy ;; *) name=backup ;; esac
+	event $name
+	gate $name
+	! fails $name || exit 1
 	cp $db/schema $db/rows "$THESEUS_BACKUP" ;;
 migrated)
 	exec 8>/share/attempt.lock
@@ -78,7 +83,7 @@ migrate)
 	put $db/schema half
 	echo progress 1 2
 	gate migrate
-	! fails migrate || { echo "no such column"; exit 1; }
+	[ "$FAULT" != breaks ] && ! fails migrate || { echo "no such column"; exit 1; }
 	put $db/schema "$SCHEMA"
 	put /share/next first ;;
 undo)
