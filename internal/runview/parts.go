@@ -50,6 +50,8 @@ const (
 	CauseWayBack   CauseKind = "way-back"  // Hosts have lost a way back that the plan showed; Detail is that of the first
 
 	CauseUnfinished CauseKind = "unfinished-migration" // the run was rolled back after this migration had begun or was left out
+	// CauseOutage means that the run has failed after an offline migration, and that no undo has run.
+	CauseOutage CauseKind = "outage"
 )
 
 // Health holds the hosts of one service by their last reports.

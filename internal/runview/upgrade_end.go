@@ -1,6 +1,7 @@
 package runview
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
@@ -21,7 +22,7 @@ func endedUpgrade(r Run) Summary {
 	case r.Status == "failed":
 		s.Headline = failedUpgradeText(r)
 		s.Next = sentences(nextAfterFailedUpgrade(r, s.Choices), s.Next)
-		if len(r.At(model.StepDone, model.StepFailed)) == 0 { // every member runs its old version
+		if len(r.At(model.StepDone, model.StepFailed)) == 0 && !r.haltedInOutage() { // every member runs its old version
 			s.Choices = toFront(s.Choices, kind.CommandFor("", "unstage"))
 		}
 		if r.RollBack == model.BackDone && r.DataAfterRollback != "" {
@@ -55,6 +56,9 @@ func failedUpgradeText(r Run) string {
 	switch {
 	case r.Outcome == model.OutcomeStopped:
 		return stoppedText(r)
+	case r.haltedInOutage():
+		return headline(r.subject()+" has failed, and its migration is not undone.",
+			"The upgrade has failed, and its migration is not undone.")
 	case r.RollBack == model.BackFailed:
 		return headline("The rollback of " + r.product() + " has failed.")
 	case r.RollBack == model.BackDone && r.AskedBy != "":
@@ -78,9 +82,11 @@ func failedUpgradeText(r Run) string {
 	return headline(sentences(text, others), sentences(short, others), sentence(text), r.subject()+" has failed.")
 }
 
+func (r Run) haltedInOutage() bool { return len(r.Causes) > 0 && r.Causes[0].Kind == CauseOutage }
+
 // offers reports whether a subcommand of `theseus system upgrade` is among the choices.
 func offers(choices []Choice, verb string) bool {
-	return indexOf(choices, kind.CommandFor("", verb)) >= 0
+	return slices.ContainsFunc(choices, func(c Choice) bool { return strings.HasPrefix(c.Command, kind.CommandFor("", verb)) })
 }
 
 func nextAfterFailedUpgrade(r Run, choices []Choice) string {
@@ -91,6 +97,8 @@ func nextAfterFailedUpgrade(r Run, choices []Choice) string {
 		return "The package stays staged until you delete it or start it again."
 	case !r.NeedsOperator:
 		return ""
+	case r.haltedInOutage():
+		return "Nothing changes until you choose one of these commands."
 	case len(r.At(model.StepFailed)) > 0:
 		return "Repair " + list(names(r.At(model.StepFailed))) + ", then choose one of these commands."
 	case len(ahead) > 0 && offers(choices, "rollback"):

@@ -110,7 +110,11 @@ func initCluster(e entry, c ClusterInit) error {
 // reportMember stores a member's report. It refuses new members during an upgrade, whose plan is already
 // fixed.
 func reportMember(e entry, c MemberReport) error {
-	if e.tx.Bucket(bucketMembers).Get([]byte(c.Member.ID)) == nil {
+	before, known, err := get[model.Member](e.tx, bucketMembers, []byte(c.Member.ID))
+	if err != nil {
+		return err
+	}
+	if !known {
 		u, ok, err := NewView(e.tx).stagedRun()
 		if err != nil {
 			return err
@@ -120,6 +124,12 @@ func reportMember(e entry, c MemberReport) error {
 		}
 	}
 	if err := putReported(e, c.Member); err != nil {
+		return err
+	}
+	if !known {
+		return nil
+	}
+	if err := dropReleasedPoints(e, before); err != nil {
 		return err
 	}
 	return settleOutages(e)

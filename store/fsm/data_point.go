@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
@@ -58,6 +59,37 @@ func dropPointsAbove(e entry, o *model.Outage) error {
 			return slices.ContainsFunc(o.Instances, func(in model.OutageInstance) bool {
 				return in.Service == p.Service && in.Cluster == p.Cluster && manifest.Lower(in.From, p.Version)
 			})
+		})
+		return nil
+	})
+}
+
+// dropReleasedPoints is called after a member's report. It drops the points of a cluster whose last instance that
+// member has released, as an operator does to restore an old version with its data. A removed host drops none.
+func dropReleasedPoints(e entry, before model.Member) error {
+	v := NewView(e.tx).Brief()
+	d, err := v.ServiceData()
+	if err != nil || len(d.Points) == 0 {
+		return err
+	}
+	now, err := v.Member(before.ID)
+	if err != nil {
+		return err
+	}
+	released := func(p model.DataPoint) bool {
+		in := before.Instance(p.Service)
+		return in != nil && in.Cluster == p.Cluster && now.Instance(p.Service) == nil
+	}
+	if !slices.ContainsFunc(d.Points, released) {
+		return nil
+	}
+	estate, err := v.estate()
+	if err != nil {
+		return err
+	}
+	return changeServiceData(e, func(d *model.ServiceData) error {
+		d.Points = slices.DeleteFunc(d.Points, func(p model.DataPoint) bool {
+			return released(p) && !dataplan.Exists(p.Service, p.Cluster, estate.Members)
 		})
 		return nil
 	})

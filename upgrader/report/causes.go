@@ -20,6 +20,9 @@ func causesOf(p ledger.Picture) []runview.Cause {
 	if rollbackOf(up) == model.BackDone {
 		return unfinishedCauses(p)
 	}
+	if up.Phase == model.PhaseFailed && haltedBeforeUndo(up.Outage) {
+		return []runview.Cause{{Kind: runview.CauseOutage}}
+	}
 	goesOn := p.NoLeader == "" && !up.Stop && up.Rollback == "" && !up.Outage.Active()
 	if !goesOn || up.Phase == model.PhaseStaged || up.Phase == model.PhaseFailed {
 		return nil
@@ -31,6 +34,11 @@ func causesOf(p ledger.Picture) []runview.Cause {
 		return wayBackCauses(p)
 	}
 	return slices.Concat(wayBackCauses(p), bakeCauses(p), holdCauses(p))
+}
+
+// haltedBeforeUndo reports whether an outage waits for an operator, and its way back has not changed the data.
+func haltedBeforeUndo(o *model.Outage) bool {
+	return o.Converted() && o.Halted && o.Stage != model.OutageUndoing
 }
 
 // unfinishedCauses returns the migrations of the run's package that are still unfinished, if an operator must act on them.

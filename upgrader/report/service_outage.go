@@ -180,14 +180,15 @@ func RefuseUndo(p ledger.Picture) error {
 
 // RefuseRisks returns the error for a rollback that lacks the operator's consent. started is a host's reason, or "".
 func RefuseRisks(up *model.Upgrade, risks []string, started string) error {
-	text := runName(up) + " was not rolled back, because " + outage.UndoWarning(up.Outage, risks)
+	lines := []string{runName(up) + " was not rolled back, because " + outage.UndoWarning(up.Outage, risks)}
 	if saved := outage.SavedAt(up.Outage); !saved.IsZero() {
-		text += "; the backup is " + rollout.Span(max(time.Since(saved), time.Second).Round(time.Second)) + " old"
+		lines = append(lines, "the backup is "+rollout.Span(max(time.Since(saved), time.Second).Round(time.Second))+" old")
 	}
 	if started != "" {
-		text += "; " + started
+		lines = append(lines, started)
 	}
-	return model.Problemf(model.Conflict, "%s; to accept that, run `%s`", text, outage.RollbackCommand(risks))
+	lines = append(lines, "to go back all the same, run `"+outage.RollbackCommand(risks)+"`")
+	return &model.Problem{Kind: model.Conflict, Messages: lines}
 }
 
 // holdIssues returns a finding for each instance that is held, or must be, and that no outage has.

@@ -126,6 +126,16 @@ func Stopping(o *model.Outage) (all []model.OutageInstance) {
 	return all
 }
 
+// Services returns the names of the services of an outage.
+func Services(o *model.Outage) (names []string) {
+	for _, in := range o.Instances {
+		if !slices.Contains(names, in.Service) {
+			names = append(names, in.Service)
+		}
+	}
+	return names
+}
+
 // RowOf returns the row of an instance that takes part in a run, or nil.
 func RowOf(up *model.Upgrade, member, service string) *model.Progress {
 	for i, row := range up.Members {

@@ -132,9 +132,9 @@ func UndoWarning(o *model.Outage, risks []string) string {
 		text += " may drop all writes since the backup of " + saved.UTC().Format(time.RFC3339)
 	}
 	if slices.Contains(risks, model.IgnoreBackup) {
-		return text + ", and no copy is made first"
+		return text + ", without a copy: the package has no backup command"
 	}
-	return text + "; a copy of the data is made first"
+	return text + " (a copy is made first)"
 }
 
 // WhyNotUnasked returns the reason for a false MayGoBack.

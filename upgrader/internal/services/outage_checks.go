@@ -142,7 +142,8 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 func (a *Agent) surveyOutage(ctx context.Context, o *model.Outage, members map[string]model.Member) (found []model.Finding) {
 	var answers []dataAnswer
 	for _, in := range outage.Stopping(o) {
-		q := dataQuestion{Service: in.Service, Image: in.Target, Order: host.OutageOrder{Step: host.StepSurvey}}
+		order := host.OutageOrder{Step: host.StepSurvey, Services: outage.Services(o)}
+		q := dataQuestion{Service: in.Service, Image: in.Target, Order: order}
 		answers = append(answers, dataAnswer{member: in.Member, dataQuestion: q})
 	}
 	a.asker(members).askAll(ctx, announceLimit, answers)

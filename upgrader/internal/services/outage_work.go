@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -172,20 +173,10 @@ func (w *outageWork) report(ctx context.Context) fsm.OutageReport {
 
 func (w *outageWork) takeStep(ctx context.Context, p *outagePart, image string, s host.OutageStep) (r host.Result, err error) {
 	err = step.AtCrashPoint("outage-"+string(s), func() error {
-		r, err = w.host.TakeStep(ctx, p.Service, image, host.OutageOrder{Step: s, Services: w.services()})
+		r, err = w.host.TakeStep(ctx, p.Service, image, host.OutageOrder{Step: s, Services: outage.Services(&w.outage)})
 		return step.ResultError(r, err)
 	})
 	return r, err
-}
-
-// services returns the names of the services that the outage stops.
-func (w *outageWork) services() (names []string) {
-	for _, in := range w.outage.Instances {
-		if !slices.Contains(names, in.Service) {
-			names = append(names, in.Service)
-		}
-	}
-	return names
 }
 
 func (w *outageWork) prepare(ctx context.Context, p *outagePart) error {

@@ -151,6 +151,26 @@ func TestOutage_AdoptionBeforePoint(t *testing.T) {
 	}
 }
 
+// The manual's restore releases the service on every host, and adopts the old version.
+func TestOutage_RestoreAfterCompletion(t *testing.T) {
+	playOutage(t, 1, func(o *operator) {
+		o.begin()
+		o.awaitRest()
+		o.unstage()
+		db := o.databaseOf(o.members[0].instances[0])
+		for _, m := range o.members {
+			m.instances = nil
+		}
+		db.schema = oldSchema
+		o.idle(10 * time.Second)
+		for _, m := range o.members {
+			o.adopt(m, 0)
+		}
+		o.idle(time.Minute)
+		o.checkServing(0)
+	})
+}
+
 // After a restore of Theseus, only the holds are left of an outage.
 func TestOutage_HoldWithoutRecord(t *testing.T) {
 	playOutage(t, 1, func(o *operator) {
