@@ -68,7 +68,7 @@ hook)
 	gate "$2"
 	! fails "$2" ;;
 backup) # after a migration, it is the copy of a rollback
-	case $(cat $db/schema) in half | "$SCHEMA") name=copy ;; *) name=backup ;; esac
+	case $(cat $db/schema) in half | "${THESEUS_VERSION%%.*}") name=copy ;; *) name=backup ;; esac
 	event $name
 	gate $name
 	! fails $name || exit 1

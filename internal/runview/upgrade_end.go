@@ -28,6 +28,14 @@ func endedUpgrade(r Run) Summary {
 		if r.RollBack == model.BackDone && r.DataAfterRollback != "" {
 			s.Notes = []Note{{Text: "migrations had begun: " + r.DataAfterRollback}}
 		}
+		for _, c := range r.RollbackCopies {
+			s.Notes = append(s.Notes, Note{Text: "the data from before the undo is in " + c.Path + " on " + c.Member})
+		}
+		if i := slices.IndexFunc(r.Causes, func(c Cause) bool { return c.Kind == CauseStranded }); i >= 0 {
+			s.NeedsYou = true
+			s.Next = sentences(r.product()+" stays stopped on "+list(r.Causes[i].Hosts)+", which has never had the old version",
+				"The next upgrade starts it there")
+		}
 		if len(r.Causes) > 0 && r.Causes[0].Kind == CauseUnfinished {
 			s.NeedsYou = true
 			s.Next = sentences("Check now that the old version works with the data, which may be migrated in part", s.Next)

@@ -18,7 +18,7 @@ import (
 func causesOf(p ledger.Picture) []runview.Cause {
 	up := p.Upgrade
 	if rollbackOf(up) == model.BackDone {
-		return unfinishedCauses(p)
+		return append(unfinishedCauses(p), strandedCauses(p)...)
 	}
 	if up.Phase == model.PhaseFailed && haltedBeforeUndo(up.Outage) {
 		return []runview.Cause{{Kind: runview.CauseOutage}}
@@ -34,6 +34,26 @@ func causesOf(p ledger.Picture) []runview.Cause {
 		return wayBackCauses(p)
 	}
 	return slices.Concat(wayBackCauses(p), bakeCauses(p), holdCauses(p))
+}
+
+// strandedCauses returns one cause for the hosts that are still held after the way back of an outage, or nil.
+func strandedCauses(p ledger.Picture) []runview.Cause {
+	o := p.Upgrade.Outage
+	if o == nil {
+		return nil
+	}
+	var ids []string
+	for id, m := range p.Members {
+		held := slices.ContainsFunc(m.Services, func(in model.Instance) bool { return in.Hold != nil })
+		if held && slices.Contains(o.Stranded, m.Name) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	slices.Sort(ids)
+	return []runview.Cause{{Kind: runview.CauseStranded, Hosts: shownNames(p, ids)}}
 }
 
 // haltedBeforeUndo reports whether an outage waits for an operator, and its way back has not changed the data.

@@ -161,7 +161,9 @@ func chooseWithoutCopy(p ledger.Picture) []string {
 
 func chooseRestored(p ledger.Picture) string {
 	from := "a backup"
-	if backups := outage.Backups(p.Upgrade.Outage, p.Members); backups != "" {
+	if p.Upgrade.Outage.Unknown {
+		from = "the backup of the outage that is not on record"
+	} else if backups := outage.Backups(p.Upgrade.Outage, p.Members); backups != "" {
 		from = backups
 	}
 	return "theseus system upgrade rollback --ignore " + model.IgnoreData + ": only after you have restored the data from " + from

@@ -51,7 +51,7 @@ func Standing(o *model.Outage, members map[string]model.Member) string {
 		if in.Held {
 			held = append(held, in)
 		}
-		if members[in.Member].Instance(in.Service).Healthy {
+		if members[in.Member].Instance(in.Service).Healthy && !in.Stopped { // a report may be older than the stop
 			healthy = append(healthy, in)
 		}
 	}
@@ -69,6 +69,9 @@ func Standing(o *model.Outage, members map[string]model.Member) string {
 		parts[0] += ", on the old version"
 	}
 	parts = append(parts, "the data may no longer fit the old version, because "+Doubt(o))
+	if o.Unknown { // a backup on record was made after that outage
+		return strings.Join(append(parts, "`theseus service show` lists the backups"), "; ")
+	}
 	if backups := Backups(o, members); backups != "" {
 		return strings.Join(append(parts, "the backup is "+backups), "; ")
 	}

@@ -112,7 +112,7 @@ If it was the host's turn in a patch or a reboot, that run fails. While the host
 maintenances need --exclude NAME, and every quorum must tolerate a second member being down.
 
 If the host runs a service's migration, this is your word that the host is off. The migration's job then
-waits for you.
+waits for you. While the host answers, its migration stays open: end that with theseus jobs cancel.
 
 If the host has none of these, this drops an unprepare command that keeps failing there.`
 	return c

@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -263,6 +264,9 @@ func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 		return api, "", err
 	}
 	api = api.ForUpgrade(u.Archive)
+	if refusesUnstage(*u) {
+		return api, "", nil // the refusal says why
+	}
 	question := fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From)
 	if ahead != "" && u.Status == "failed" {
 		question = "The upgrade has failed. Once it is unstaged, " + ahead + ". Unstage it?"
@@ -274,6 +278,13 @@ func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 		err = errors.New("not unstaged, as you declined: nothing was changed")
 	}
 	return api, ahead, err
+}
+
+// refusesUnstage reports whether the member offers actions for an upgrade, and unstage is not among them.
+func refusesUnstage(u client.Upgrade) bool {
+	r, err := runview.Decode(u.Raw)
+	unstages := func(a runview.Action) bool { return a.ID == "unstage" }
+	return err == nil && len(r.Actions) > 0 && !slices.ContainsFunc(r.Actions, unstages)
 }
 
 // leftAhead describes the hosts that a failed service upgrade left on the new version, or returns "".
