@@ -24,7 +24,7 @@ func OutageStep(ctx context.Context, l records.Local, name, image string, order 
 	s := l.Service(name)
 	switch order.Step {
 	case host.StepSurvey, host.StepLook:
-		return observe(ctx, s, order)
+		return observe(ctx, l, name, image, order)
 	case host.StepTry:
 		return try(ctx, l, name, image)
 	}
@@ -49,7 +49,8 @@ func OutageStep(ctx context.Context, l records.Local, name, image string, order 
 }
 
 // observe does the steps that change nothing, and so need no lock.
-func observe(ctx context.Context, s records.Service, order host.OutageOrder) (host.Result, error) {
+func observe(ctx context.Context, l records.Local, name, image string, order host.OutageOrder) (host.Result, error) {
+	s := l.Service(name)
 	v, err := s.View()
 	if err != nil {
 		return host.Result{}, err
@@ -61,7 +62,11 @@ func observe(ctx context.Context, s records.Service, order host.OutageOrder) (ho
 		return look(ctx, s, v)
 	}
 	sv, err := surveyOutage(ctx, s, v, order.Services)
-	return host.Result{Findings: sv.findings}, err
+	if err != nil {
+		return host.Result{}, err
+	}
+	ofCommands, err := commandFindings(ctx, s, v, image, l.Member)
+	return host.Result{Findings: append(sv.findings, ofCommands...)}, err
 }
 
 func checkOutage(s records.Service, v records.View) error {
