@@ -49,7 +49,7 @@ func (r Runner) askClusterID(ctx context.Context, m manifest.Service) (string, e
 	if err := o.Err(); err != nil {
 		return "", err
 	}
-	if r.mask(o.Stdout) != o.Stdout { // a masked name would differ from that of a host without this secret
+	if r.given().Mask(o.Stdout) != o.Stdout { // a masked name would differ from that of a host without this secret
 		return "", errors.New("the output of cluster contains a secret of the env file")
 	}
 	return parseCluster("the output of cluster", o.Stdout)

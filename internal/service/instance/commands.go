@@ -21,7 +21,8 @@ type Runner struct {
 	service  records.Service
 	member   string
 	env      shell.Env      // the env file, and the variables that Theseus sets
-	fromUnit *seenVariables // for masking
+	fromUnit *seenVariables // the unit's variables that commands were given
+	learned  *seenVariables // the unit's secrets, once output had to be shown
 	user     shell.User
 }
 
@@ -44,6 +45,7 @@ func NewRunner(s records.Service, runAs, member string) (r Runner, err error) {
 	r.service = s
 	r.member = member
 	r.fromUnit = &seenVariables{}
+	r.learned = &seenVariables{}
 	return r, nil
 }
 

@@ -44,20 +44,23 @@ func (r Runner) learnSecrets(ctx context.Context, u unit.Unit) error {
 		return err
 	}
 	secrets, err := unitSecrets(ctx, u, e)
-	r.fromUnit.add(secrets)
+	r.learned.add(secrets)
 	return err
 }
 
 // hidden returns the secrets of a manifest's unit. Only output that will be shown is worth these questions to systemd.
 func (r Runner) hidden(ctx context.Context, m manifest.Service) (shell.Env, error) {
 	err := r.learnSecrets(context.WithoutCancel(ctx), unitNamed(m.Unit)) // a command that timed out has output too
-	return r.fromUnit.all(), err
+	return r.learned.all(), err
 }
 
 // mask replaces the secrets that this runner knows.
 func (r Runner) mask(text string) string {
-	return slices.Concat(r.fromUnit.all(), r.env).Mask(text)
+	return slices.Concat(r.learned.all(), r.given()).Mask(text)
 }
+
+// given returns the variables that this runner's commands have had.
+func (r Runner) given() shell.Env { return slices.Concat(r.fromUnit.all(), r.env) }
 
 // show returns output of a manifest's command, without the secrets of the service and its unit.
 func (r Runner) show(ctx context.Context, m manifest.Service, output string) string {
