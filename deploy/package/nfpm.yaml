@@ -83,7 +83,7 @@ overrides:
       preremove: deploy/package/deb/prerm
       postremove: deploy/package/deb/postrm
   rpm:
-    depends: [systemd]
+    depends: [systemd, util-linux]
     scripts:
       postinstall: deploy/package/rpm/post
       preremove: deploy/package/rpm/preun
