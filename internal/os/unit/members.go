@@ -85,7 +85,8 @@ func (h DataHold) Members(ctx context.Context, u Unit, clues Clues) (Members, []
 		if m.Has(name) {
 			hazards = append(hazards, h.obstacles(p)...)
 		}
-		if dependents[name] == nil && p.needsStop() { // Survey has the hazards of the others
+		// Survey has the hazards of the dependents.
+		if dependents[name] == nil && p.needsStop() && !s.servesOneConnection(p) {
 			hazards = append(hazards, s.found.stopHazards(p, own)...)
 		}
 	}
@@ -162,6 +163,10 @@ func (s search) add(name string) {
 	for _, alias := range p.units("Names") {
 		next = append(next, s.followers[alias]...)
 	}
+	if s.servesOneConnection(p) {
+		template, _ := splitInstance(p.name())
+		next = append(next, instantiate(template, sampleInstance))
+	}
 	for _, other := range next {
 		s.add(other)
 	}
@@ -178,6 +183,7 @@ func (s search) members(own properties, others []string) Members {
 		template, instance := splitInstance(name)
 		switch {
 		case !p.is("service", "socket", "timer", "path", "mount", "automount"): // the others start no process
+		case s.servesOneConnection(p): // its template's hold covers it
 		case instance != sampleInstance:
 			m.Held = append(m.Held, name)
 		case slices.Contains(shared, template):
@@ -260,7 +266,12 @@ func (u Unit) AddRunning(ctx context.Context, companions []Companion, m Members)
 }
 
 // servesOneConnection reports whether a socket with Accept=yes has started a unit, which nothing else can start again.
-func (g *graph) servesOneConnection(p properties) bool { return p.hasSocket() && g.ends(p) }
+// It goes by the name, because systemd forgets that trigger at a reload.
+func (g *graph) servesOneConnection(p properties) bool {
+	template, instance := splitInstance(p.name())
+	socket := strings.TrimSuffix(template, "@.service") + ".socket"
+	return p.is("service") && instance != "" && instance != sampleInstance && g.unit(socket).flag("Accept")
+}
 
 // running returns the members that need a stop.
 func (b *bus) running(ctx context.Context, m Members) (running []properties, err error) {

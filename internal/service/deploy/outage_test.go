@@ -176,6 +176,8 @@ func TestOutage_ComesBackAsItWas(t *testing.T) {
 		h.Unit("job.path", fakehost.Inactive, fakehost.Props{"Triggers": []string{jobUnit}})
 		h.Unit("worker.service", ExecStart(Program, "work"))
 		h.Unit("worker.socket", fakehost.Props{"Triggers": []string{"worker.service"}})
+		h.Unit("each.socket", fakehost.Props{"Accept": true})
+		h.Unit("each@1.service", ExecStart(Program, "answer"))
 		h.Unit("backend.service", ExecStart(Program, "backend"))
 		h.Unit("setup.service", ExecStart(Program, "setup"), fakehost.Props{"SubState": "exited"})
 		h.Unit(AppUnit, fakehost.Props{"After": []string{"backend.service"}})
@@ -183,14 +185,14 @@ func TestOutage_ComesBackAsItWas(t *testing.T) {
 		succeed(h, host.StepHold)
 		fakehost.Equal(h, h.Calls(), "")
 		succeed(h, host.StepStop)
-		fakehost.Equal(h, h.Calls(),
-			"Stop job.timer, Stop worker.socket, Stop app.service, Stop backend.service, Stop worker.service")
+		fakehost.Equal(h, h.Calls(), "Stop each.socket, Stop job.timer, Stop worker.socket, "+
+			"Stop app.service, Stop backend.service, Stop each@1.service, Stop worker.service")
 		succeed(h, host.StepStop, host.StepTry)
 		fakehost.Equal(h, h.Calls(), "Start backend.service, Start app.service")
 		h.Start(jobUnit)
 		fakehost.Equal(h, active(h, jobUnit), false)
 		succeed(h, host.StepStart)
-		fakehost.Equal(h, h.Calls(), "Start worker.socket, Start job.timer, Start worker.service")
+		fakehost.Equal(h, h.Calls(), "Start each.socket, Start worker.socket, Start job.timer, Start worker.service")
 		fakehost.Equal(h, FakeApp.DataHold().Has("*"), false)
 	})
 }
