@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -86,6 +87,44 @@ func TestOutage_OtherUnits(t *testing.T) {
 		l.wantStandstill()
 		l.wantCount("backup", 0)
 		l.on(n1, "kill $(cat /sys/fs/cgroup/system.slice/spawns.service/cgroup.procs)")
+		wait(0)
+		l.running = r
+	})
+}
+
+// Other programs change a host during its outage.
+func TestOutage_HostChanges(t *testing.T) {
+	t.Parallel()
+	l := newTillLab(t, v100)
+
+	l.step("needrestart", func(t *testing.T, l tillLab) {
+		download := strings.Replace(rootTools, "curl rpm", "needrestart", 1)
+		must[string](t)(lab.Output(testContext(t), l.Shared, l.aptEnv(), "sh", "-ec", download))
+		r, h, wait := l.shipUntil(inMigrating, "")
+		l.on(h, `NEEDRESTART_SUSPEND=1 apt-get install -y -qq /share/tools/*.deb
+			systemd-run --quiet --unit bystander sh -c 'while :; do sleep 1; done'
+			until pgrep -f '^[^ ]*sh -c while'; do sleep 0.05; done; cp /bin/dash /bin/new; mv /bin/new /bin/dash`)
+		listed := l.on(h, "needrestart -b -l -r l")
+		if !strings.Contains(listed, "bystander.service") || strings.Contains(listed, "theseus-migration") {
+			t.Errorf("needrestart would restart:\n%s", listed)
+		}
+		l.openGate("migrate")
+		wait(0)
+		l.running = r
+	})
+	l.step("removal of Theseus", func(t *testing.T, l tillLab) {
+		script := must[[]byte](t)(os.ReadFile("../deploy/package/before-removal"))
+		check(t, os.WriteFile(l.shared("before-removal"), script, 0o755))
+		r, migrating, wait := l.shipUntil(inMigrating, "")
+		h := l.others(migrating)[0]
+		l.clearEvents()
+		out := l.on(h, `mkdir -p /usr/libexec/theseus; ln -sf /usr/local/bin/theseusd /usr/libexec/theseus
+			/share/before-removal 2>&1`)
+		wantWords(t, out, "units of till stay stopped", "theseus-hold-till+data.conf")
+		l.reboot(h)
+		l.wantHeld(h)
+		l.wantCount("undrain", 0)
+		l.openGate("migrate")
 		wait(0)
 		l.running = r
 	})

@@ -64,7 +64,7 @@ func (h DataHold) Place(ctx context.Context, u Unit, m Members) error {
 	own := []string{u.Name, m.Own} // the manifest may name an alias
 	references := fmt.Sprintf(anchorText, h.Service)
 	changed := false
-	for _, name := range append(m.withoutOwn().Held, slices.Compact(own)...) {
+	for _, name := range m.With(own).Held {
 		text := fmt.Sprintf(dataHoldText, h.Service, h.File(name))
 		if slices.Contains(own, name) {
 			text += onceSettings(u.Name)

@@ -192,9 +192,16 @@ func (s search) members(own properties, others []string) Members {
 			m.Held = append(m.Held, template)
 		}
 	}
+	m.Needed = s.needed(own, others)
+	// The hold of a template covers its idle instances, which come and go with each request for them.
+	all := slices.Clone(m.Held)
+	m.Held = slices.DeleteFunc(m.Held, func(name string) bool {
+		template, instance := splitInstance(name)
+		covered := instance != "" && slices.Contains(all, template)
+		return covered && s.found[name].stopped() && !slices.Contains(m.Needed, name)
+	})
 	slices.Sort(m.Held)
 	slices.Sort(m.Shared)
-	m.Needed = s.needed(own, others)
 	return m
 }
 

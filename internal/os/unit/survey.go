@@ -53,7 +53,8 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 		if name == own.name() || p.stopped() || p.in("deactivating") || related.servesOneConnection(p) {
 			continue
 		}
-		s.Companions = append(s.Companions, Companion{Name: name, Trigger: slices.Contains(triggers, name), Unsteady: !p.steady()})
+		c := Companion{Name: name, Trigger: slices.Contains(triggers, name), Unsteady: !p.steady()}
+		s.Companions = append(s.Companions, c)
 		s.Hazards = append(s.Hazards, g.hazards(p, own)...)
 	}
 	return s, related.err

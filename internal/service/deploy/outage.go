@@ -135,8 +135,8 @@ func noteUnits(ctx context.Context, s records.Service, v *records.View, order ho
 	return nil
 }
 
-// try starts a service once, with only the units that it needs. It may convert its data for hours, so the switch lock is
-// free during the start, and an operator's rollback can stop it.
+// try starts a service once, with only the units that it needs. It may convert its data for hours, so the switch lock
+// is free during the start, and an operator's rollback can stop it.
 func try(ctx context.Context, l records.Local, name, image string) (host.Result, error) {
 	s := l.Service(name)
 	_, v, unlock, err := awaitSwitch(ctx, s)

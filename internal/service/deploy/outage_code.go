@@ -164,7 +164,7 @@ func newCommands(dir string) *commands {
 func (c *commands) addScript(text string, depth int) {
 	text = withoutComments(text)
 	c.addWords(text, depth)
-	for command := range strings.FieldsFuncSeq(text, func(r rune) bool { return strings.ContainsRune("\n;&|()`", r) }) {
+	for command := range strings.FieldsFuncSeq(text, partsCommands) {
 		c.addCommand(strings.Fields(command), depth)
 	}
 }
@@ -189,6 +189,9 @@ func (c *commands) addCommand(words []string, depth int) {
 		}
 	}
 }
+
+func partsCommands(r rune) bool { return strings.ContainsRune("\n;&|()`", r) }
+func partsWords(r rune) bool    { return partsCommands(r) || strings.ContainsRune(" \t\"'=:,<>*", r) }
 
 func withoutComments(text string) string {
 	var kept strings.Builder
@@ -215,7 +218,7 @@ func lookPath(word string) string {
 }
 
 func (c *commands) addWords(text string, depth int) {
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return strings.ContainsRune(" \t\n\"'`=:;,&|()<>*", r) }) {
+	for word := range strings.FieldsFuncSeq(text, partsWords) {
 		if rest, isVariable := strings.CutPrefix(word, "$"); isVariable { // its value is among the directories
 			name, below, _ := strings.Cut(rest, "/")
 			c.variables = append(c.variables, strings.Trim(name, "{}"))

@@ -28,7 +28,8 @@ type survey struct {
 }
 
 func (sv *survey) add(severity model.Severity, what, remedy string) {
-	sv.findings = append(sv.findings, model.Finding{Name: model.FindingOutage, Severity: severity, What: what, Remedy: remedy})
+	f := model.Finding{Name: model.FindingOutage, Severity: severity, What: what, Remedy: remedy}
+	sv.findings = append(sv.findings, f)
 }
 
 // refusal returns the first hard finding as an error.
@@ -161,7 +162,7 @@ func describeProcess(pid int, inUnit string) string {
 }
 
 var (
-	crontabs    = []string{"/etc/crontab", "/etc/anacrontab", "/etc/cron.d/*", "/var/spool/cron/*", "/var/spool/cron/crontabs/*"}
+	crontabs    = []string{"/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/*", "/var/spool/cron/crontabs/*"}
 	cronScripts = []string{"/etc/cron.hourly/*", "/etc/cron.daily/*", "/etc/cron.weekly/*", "/etc/cron.monthly/*"}
 )
 

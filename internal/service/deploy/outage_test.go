@@ -113,6 +113,37 @@ func TestOutage_NewUnit(t *testing.T) {
 	})
 }
 
+// A refused start leaves an instance loaded, which its template's hold has covered all the time.
+func TestOutage_NewInstance(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		idleUnit(h, "job@.service", ExecStart(Program))
+		first := succeed(h, host.StepHold, host.StepStop)
+		h.Unit("job@1.service", fakehost.Inactive, ExecStart(Program))
+		fakehost.Equal(h, succeed(h, host.StepRecall), host.Result{Stop: first.Stop})
+	})
+}
+
+// The hold of the template would also apply to the service's own unit.
+func TestOutage_OwnTemplate(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		const own = "app@a.service"
+		EditJSON(h, FakeApp.File(records.AdoptionFile), func(a *records.Adoption) { a.Unit = own })
+		EditJSON(h, OldTree+".json", func(t *records.Tree) { t.Manifest.Unit = own })
+		h.Files("/healthy=test -s /run/" + own)
+		idleUnit(h, "app@.service", ExecStart(Program))
+		idleUnit(h, "job@.service")
+		h.Unit("job@a.service", fakehost.Inactive, fakehost.Props{fakehost.Unloaded: true, "Requires": []string{own}})
+		h.Unit(own, ExecStart(Program))
+		h.Unit("app@b.service", ExecStart(Program))
+		succeed(h, host.StepHold, host.StepStop)
+		fakehost.Equal(h, held(), "app@a.service app@b.service job@a.service")
+		h.Start("app@c.service")
+		h.Says(take(h, host.StepLook).Started, "app@c.service was started")
+	})
+}
+
 func TestOutage_Leftovers(t *testing.T) {
 	type testCase struct {
 		process fakehost.Process
