@@ -13,15 +13,23 @@ import (
 
 const offlineRounds = 5
 
-// offline ships releases that stop every instance: with Theseus, with a playbook, and with the bare commands.
+// offline ships releases that stop every instance: with this build, with the last release, with a playbook, and
+// with the bare commands.
 func offline(ctx context.Context, b *bench) error {
 	if _, err := exec.LookPath("ansible-playbook"); err != nil || os.Geteuid() != 0 {
 		return errors.New("it needs root, mmdebstrap and ansible-playbook: run `make bench` as root on Debian")
 	}
+	released, err := b.released(ctx)
+	if err != nil {
+		return err
+	}
 	for _, app := range []offlineApp{offlineShop, offlineLight(3), offlineLight(10)} {
 		err := b.withOfflineHosts(ctx, app, func(ours *offlineHosts) error {
-			return b.withOfflineHosts(ctx, app, func(theirs *offlineHosts) error {
-				return compareOffline(ctx, ours, theirs)
+			return b.withOfflineHosts(ctx, app, func(last *offlineHosts) error {
+				ours.bin, last.bin = b.old, released
+				return b.withOfflineHosts(ctx, app, func(theirs *offlineHosts) error {
+					return compareOffline(ctx, ours, last, theirs)
+				})
 			})
 		})
 		if err != nil {
@@ -37,7 +45,8 @@ type offlineHosts struct {
 	offlineApp
 	bench    *bench
 	dir      string
-	password string // empty without Theseus
+	bin      string // the directory of Theseus's programs; empty without Theseus
+	password string // likewise
 	round    int    // the running version is 1.0.round
 }
 
@@ -69,9 +78,11 @@ func (b *bench) withOfflineHosts(ctx context.Context, app offlineApp, do func(*o
 	})
 }
 
-func compareOffline(ctx context.Context, ours, theirs *offlineHosts) error {
-	if err := ours.adopt(ctx); err != nil {
-		return err
+func compareOffline(ctx context.Context, ours, last, theirs *offlineHosts) error {
+	for _, h := range []*offlineHosts{ours, last} {
+		if err := h.adopt(ctx); err != nil {
+			return err
+		}
 	}
 	if err := theirs.preparePlaybook(); err != nil {
 		return err
@@ -79,7 +90,7 @@ func compareOffline(ctx context.Context, ours, theirs *offlineHosts) error {
 	sides := []struct {
 		ship    func(context.Context) (outage, error)
 		outages []outage
-	}{{ship: theirs.byBareCommands}, {ship: theirs.byPlaybook}, {ship: ours.byTheseus}}
+	}{{ship: theirs.byBareCommands}, {ship: theirs.byPlaybook}, {ship: ours.byTheseus}, {ship: last.byTheseus}}
 	for range offlineRounds {
 		for i := range sides {
 			o, err := sides[i].ship(ctx)
@@ -90,6 +101,7 @@ func compareOffline(ctx context.Context, ours, theirs *offlineHosts) error {
 		}
 	}
 	bare, playbook, theseus := sides[0].outages, sides[1].outages, sides[2].outages
+	before := sides[3].outages
 	total := func(o outage) float64 { return o.total.Seconds() }
 	partial := func(o outage) float64 { return o.partial.Seconds() }
 	const title = "an offline release of %s on %d hosts, medians of %d alternating rounds"
@@ -98,8 +110,11 @@ func compareOffline(ctx context.Context, ours, theirs *offlineHosts) error {
 	t.add("  until all answer", "%.2f s", median(bare, partial))
 	t.add("playbook: no instance answers for", "%.2f s", median(playbook, total))
 	t.add("  until all answer", "%.2f s", median(playbook, partial))
+	t.add("the last release: no instance answers for", "%.2f s", median(before, total))
+	t.add("  until all answer", "%.2f s", median(before, partial))
 	t.aim("Theseus: no instance answers for", "%.2f s", median(theseus, total), median(playbook, total))
 	t.aim("  until all answer", "%.2f s", median(theseus, partial), median(bare, partial)+3)
+	t.aim("  no instance answers, in proportion to the last release", "%.2f", median(theseus, total)/median(before, total), 1.1)
 	t.print(ours.bench)
 	return nil
 }
@@ -129,7 +144,7 @@ func (h *offlineHosts) build(ctx context.Context) error {
 }
 
 func (h *offlineHosts) adopt(ctx context.Context) (err error) {
-	if h.password, err = h.SetUpTheseus(ctx, h.bench.old); err != nil {
+	if h.password, err = h.SetUpTheseus(ctx, h.bin); err != nil {
 		return err
 	}
 	if err := h.build(ctx); err != nil {
