@@ -40,19 +40,32 @@ func (l tillLab) fail(command string) (mend func()) {
 // launch starts the CLI against n1. The result waits for it, and requires one of some exit codes.
 func (l tillLab) launch(args string) (wait func(codes ...int) (code int, output string)) {
 	l.t.Helper()
+	wait, _ = l.launchWatched(args)
+	return wait
+}
+
+// launchWatched is launch with a channel that is closed when the command has ended.
+func (l tillLab) launchWatched(args string) (wait func(codes ...int) (int, string), ended <-chan struct{}) {
+	l.t.Helper()
 	cmd := l.CLI(testContext(l.t), l.Hosts[0], l.password, strings.Fields(args+" -o table")...)
 	var out strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &out
 	check(l.t, cmd.Start())
+	var err error
+	done := make(chan struct{})
+	go func() {
+		err = cmd.Wait()
+		close(done)
+	}()
 	return func(codes ...int) (int, string) {
 		l.t.Helper()
-		err := cmd.Wait()
+		<-done
 		l.t.Logf("theseus %s\n%s", args, &out)
 		if !slices.Contains(codes, cmd.ProcessState.ExitCode()) {
 			l.t.Fatalf("the command ended with %v, want an exit code of %d", err, codes)
 		}
 		return cmd.ProcessState.ExitCode(), out.String()
-	}
+	}, done
 }
 
 // outageStage is a stage of an outage, with the gate at which a host waits in it.
@@ -83,13 +96,14 @@ func (l tillLab) shipUntil(s outageStage, options string) (lab.TillRelease, *lab
 	l.t.Helper()
 	r, file := l.release(lab.TillRelease{Fault: s.build})
 	l.closeGate(s.gate)
-	wait := l.launch("system upgrade " + file + shipNow + options)
+	wait, ended := l.launchWatched("system upgrade " + file + shipNow + options)
 	l.await("the gate "+s.gate, func() (bool, error) {
-		p, err := askHosts[struct{ Params lab.Status }](l.hostLab, lab.StatusPath)
-		if err == nil && p.Params.To == r.Version() && p.Params.Status == "failed" {
-			l.t.Fatalf("the upgrade has failed before the stage %s: %s", s.name, p.Params.Final)
+		select {
+		case <-ended:
+			wait() // no exit code is right before the stage
+		default:
 		}
-		return len(l.hostsWith("at-"+s.gate)) > 0, err
+		return len(l.hostsWith("at-"+s.gate)) > 0, nil
 	})
 	return r, l.awaitEvents("at-"+s.gate, 1), wait
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
 )
 
 // Writers that Theseus does not start are at work while a migration fails. By lab.Till's judge, each acknowledged write
@@ -80,4 +81,25 @@ func TestOutage_OtherWriters(t *testing.T) {
 		wantWords(t, l.theseus(1, "system upgrade verify"), "n2", "the check of the migration schema finds work")
 		l.on(n2, "rm /run/other-database")
 	})
+}
+
+// A host adopts the old version after the completion of an offline migration.
+func TestOutage_LateHost(t *testing.T) {
+	t.Parallel()
+	l := newTillLab(t, v100)
+	n3 := l.Hosts[2]
+	l.on(n3, "systemctl stop till.socket till; theseus service release till")
+	awaitAnswer(l.hostLab, "/api/v3/services/till?consistent=true", func(s model.Service) bool { return len(s.Members) == 2 })
+	r, _ := l.ship(lab.TillRelease{}, 0, shipNow)
+	l.theseus(0, "system upgrade unstage")
+
+	l.on(n3, "rm -r /opt/till; theseus service adopt /share/till-1.0.0.zip --yes")
+	l.awaitOn(n3, "theseus status -o table | grep 'n3: till is kept from starting'")
+	l.wantHeld(n3)
+
+	l.clearEvents()
+	l.theseus(0, "system upgrade "+l.shared("till-"+r.Version()+".zip")+shipNow)
+	l.on(n3, "systemctl start till.socket worker")
+	l.wantServing(r)
+	l.wantCount("till-stop", 0)
 }

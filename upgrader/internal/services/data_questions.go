@@ -99,6 +99,8 @@ type checkQuestion struct {
 	hosts   []string      // member IDs
 	timeout time.Duration // of one command
 	wait    time.Duration // for the hosts to agree, as while a replica catches up
+	// announce, if it is set, is called once when the hosts have answered differently for a few seconds.
+	announce func(why string)
 }
 
 // newCheck returns the question about a migration. up may be nil.
@@ -124,9 +126,12 @@ const (
 // separateError says that the hosts of one cluster give different answers.
 type separateError struct{ migration, service, pending, done string }
 
+func (e separateError) answers() string {
+	return fmt.Sprintf("the check of %s finds work on %s, but none on %s", e.migration, e.pending, e.done)
+}
+
 func (e separateError) Error() string {
-	return fmt.Sprintf("the check of %s finds work on %s, but none on %s, so these hosts of %s have separate databases",
-		e.migration, e.pending, e.done, e.service)
+	return e.answers() + ", so these hosts of " + e.service + " have separate databases"
 }
 
 const separateRemedy = "give each database a name with CLUSTER= in the service's env file on its hosts"
@@ -135,15 +140,20 @@ const separateRemedy = "give each database a name with CLUSTER= in the service's
 // gives no answer.
 func (a asker) agreeOn(ctx context.Context, q checkQuestion) (verdict, error) {
 	var differs error
-	for end := time.Now().Add(q.wait); ; {
+	for began := time.Now(); ; {
 		v, err := a.askCheck(ctx, q)
 		if differs != nil && ctx.Err() != nil {
 			return v, differs
 		}
-		if _, separate := errors.AsType[separateError](err); !separate || !time.Now().Before(end) {
+		separate, is := errors.AsType[separateError](err)
+		if !is || time.Since(began) >= q.wait {
 			return v, err
 		}
 		differs = err
+		if q.announce != nil && time.Since(began) >= 3*a.Poll {
+			q.announce(fmt.Sprintf("waits up to %s for the hosts to agree: %s", rollout.Span(q.wait), separate.answers()))
+			q.announce = nil
+		}
 		if !sleep.For(ctx, a.Poll) {
 			return v, differs
 		}

@@ -39,6 +39,12 @@ func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
 		timeout = up.Archive.Build(s.Service).Timeout
 	}
 	q := newCheck(up, *s, j.Action, timeout, target.Hosts)
+	q.announce = func(why string) {
+		note := fsm.UpgradeRef{ID: j.Migration.Upgrade, Note: j.Action + ": " + why}
+		if err := w.Ledger().Propose(ctx, fsm.OpUpgradeNote, note); ledger.IgnoreConflict(err) != nil {
+			w.Log.Warn("could not record why a migration waits", "reason", why, "error", err)
+		}
+	}
 	hosts := asker{w.Config, w.monitor, p.Members}
 	if j.Migration.Undo {
 		err = confirmUndo(ctx, hosts, up, q, target.Cluster)

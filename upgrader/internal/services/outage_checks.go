@@ -24,9 +24,10 @@ import (
 // This file asks the checks of migrations outside their attempts, to learn whether a run needs an outage,
 // and whether its hosts share their data.
 
-// askChecks returns those of some migrations that have work to do in the run's clusters. The errors are those of agreeOn.
+// askChecks returns those of some migrations that have work to do in the run's clusters. The errors are those of agreeOn,
+// and announce is as in checkQuestion.
 func (a *Agent) askChecks(ctx context.Context, up *model.Upgrade, members map[string]model.Member,
-	all []model.Migration) (due []model.Conversion, err error) {
+	all []model.Migration, announce func(why string)) (due []model.Conversion, err error) {
 	for _, m := range all {
 		b := up.Archive.Build(m.Service)
 		job := model.ServiceJob{Package: up.Archive.Service, Service: b.Name, Image: b.Image}
@@ -36,8 +37,10 @@ func (a *Agent) askChecks(ctx context.Context, up *model.Upgrade, members map[st
 		verdicts := make([]verdict, len(clusters))
 		var asking errgroup.Group
 		for i, c := range clusters {
+			q := newCheck(up, job, m.Name, b.Timeout, c.Hosts)
+			q.announce = announce
 			asking.Go(func() (err error) {
-				verdicts[i], err = a.asker(members).agreeOn(ctx, newCheck(up, job, m.Name, b.Timeout, c.Hosts))
+				verdicts[i], err = a.asker(members).agreeOn(ctx, q)
 				return err
 			})
 		}
@@ -66,9 +69,9 @@ func (a *Agent) askData(ctx context.Context, t *executor.Task) error {
 		expand = append(expand, *up.Archive.Migration(name))
 	}
 	var due []model.Conversion
-	expanding, err := a.askChecks(ctx, up, t.Members, expand)
+	expanding, err := a.askChecks(ctx, up, t.Members, expand, t.Announce)
 	if err == nil && len(expanding) == 0 {
-		due, err = a.askChecks(ctx, up, t.Members, up.Archive.MigrationsOf(model.Offline))
+		due, err = a.askChecks(ctx, up, t.Members, up.Archive.MigrationsOf(model.Offline), t.Announce)
 	}
 	if separate, is := errors.AsType[separateError](err); is {
 		err = step.Failure(separate.Error() + ": " + separateRemedy)
@@ -103,8 +106,8 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 	defer cancel()
 	var expandErr error
 	var asking sync.WaitGroup
-	asking.Go(func() { _, expandErr = a.askChecks(ctx, up, p.Members, up.Archive.MigrationsOf(model.Expand)) })
-	due, err := a.askChecks(ctx, up, p.Members, offline)
+	asking.Go(func() { _, expandErr = a.askChecks(ctx, up, p.Members, up.Archive.MigrationsOf(model.Expand), nil) })
+	due, err := a.askChecks(ctx, up, p.Members, offline, nil)
 	asking.Wait()
 	for _, err := range []error{expandErr, err} {
 		if separate, is := errors.AsType[separateError](err); is {

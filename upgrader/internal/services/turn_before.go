@@ -27,7 +27,7 @@ import (
 func (t *turn) Ready(ctx context.Context) error {
 	s, err := t.Service(ctx, t.Build.Name)
 	if err == nil && !t.Upgrade.Turn.Back {
-		err = t.agent.install(ctx, t.Upgrade.Archive)
+		err = t.prepareForward(ctx)
 	} else if err == nil && !slices.Contains(s.Installed, t.target) {
 		err = model.Problemf(model.Refused, "the tree of %s is no longer on its host", t.Row.From)
 	} else if err == nil {
@@ -42,6 +42,29 @@ func (t *turn) Ready(ctx context.Context) error {
 	}
 	if err := t.CheckSafeToStop(ctx, t.Build.Name, "this instance"); err != nil {
 		return step.Retry(fmt.Errorf("%s: %w", t.Self.Name, err))
+	}
+	return nil
+}
+
+// prepareForward installs the tree. A host that catches up was not asked about its data in the run, so it asks now.
+func (t *turn) prepareForward(ctx context.Context) error {
+	up := t.Upgrade
+	if err := t.agent.install(ctx, up.Archive); err != nil || up.Phase != model.PhaseFinished {
+		return err
+	}
+	job := model.ServiceJob{Package: up.Archive.Service, Service: t.Build.Name, Image: t.Build.Image}
+	for _, m := range slices.Concat(up.Archive.MigrationsOf(model.Expand), up.Archive.MigrationsOf(model.Offline)) {
+		if m.Service != t.Build.Name {
+			continue
+		}
+		v, err := t.agent.asker(t.Members).askCheck(ctx, newCheck(up, job, m.Name, t.Build.Timeout, []string{t.Self.ID}))
+		if err != nil {
+			return step.Retry(err)
+		}
+		if v == workToDo {
+			return model.Problemf(model.Refused, "the check of %s finds work here, but none on the other hosts: "+
+				"if this host has a database of its own, %s, and upgrade again", m.Name, separateRemedy)
+		}
 	}
 	return nil
 }

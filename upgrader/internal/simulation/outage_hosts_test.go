@@ -229,6 +229,22 @@ func TestMigrations_SeparateDatabases(t *testing.T) {
 	})
 }
 
+// The host is down during the run, so its catch-up is the first to ask its data.
+func TestMigrations_LateHostWithOwnDatabase(t *testing.T) {
+	playMigrations(t, 1, []string{"", "", ""}, func(o *operator) {
+		o.checked = true
+		late := o.members[2].instances[0]
+		late.database = "b"
+		o.current.victim, o.current.absence = late.host.index, 2*time.Minute
+		o.begin()
+		o.idle(5 * time.Minute)
+		if !o.isOld(late) {
+			o.fail("the late host runs the new version on data without expand")
+		}
+		o.wantInIssues("CLUSTER=")
+	})
+}
+
 func TestMigrations_UnstageRunsNoContract(t *testing.T) {
 	playMigrations(t, 1, []string{"", "", ""}, func(o *operator) {
 		o.current.options.Hold, o.current.options.Soak = true, nil
