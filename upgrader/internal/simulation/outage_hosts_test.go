@@ -236,6 +236,7 @@ func TestMigrations_LateHostWithOwnDatabase(t *testing.T) {
 		late := o.members[2].instances[0]
 		late.database = "b"
 		o.current.victim, o.current.absence = late.host.index, 2*time.Minute
+		o.current.options.Ignore = []string{"quorum"}
 		o.begin()
 		o.idle(5 * time.Minute)
 		if !o.isOld(late) {
