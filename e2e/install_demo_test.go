@@ -64,6 +64,7 @@ func tryDemo(t *testing.T, bin string) {
 
 	docs := filepath.Join(builder.Root(), "docs")
 	self, services := blocksOf(t, filepath.Join(docs, readmeSelf)), blocksOf(t, filepath.Join(docs, readmeServices))
+	runBlocks(t, clone, env, login, besideColleague(self[0], packages[3]), "sh", "-eu")
 	completion := []block{{
 		page:   "complete after unstage",
 		code:   "theseus system upgrade unstage\ntheseus system upgrade complete -o table\n",
@@ -85,6 +86,17 @@ func tryDemo(t *testing.T, bin string) {
 	if left := must[[]os.DirEntry](t)(os.ReadDir(clone)); len(left) > 0 {
 		t.Errorf("the demo left %v in its working directory", left)
 	}
+}
+
+// besideColleague returns a block in which the README's calls must fail, and must not start another staged package.
+func besideColleague(calls block, staged string) []block {
+	return []block{{
+		page: "the README's calls beside another package",
+		code: "theseus system upgrade stage " + staged + "\n" +
+			"if sh <<'END'\n" + calls.code + "END\nthen exit 1; fi\n" +
+			"theseus system upgrade status -o json | grep '\"status\": *\"staged\"'\n" +
+			"theseus system upgrade unstage\n",
+	}}
 }
 
 // wantExcerpt checks that the first JSON block of a page is an excerpt of the JSON in a file.

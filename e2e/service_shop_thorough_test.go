@@ -185,7 +185,6 @@ func TestShop_Restore(t *testing.T) {
 	l := bootShop(t)
 	check(t, l.shop.Start(testContext(t)))
 	check(t, l.shop.AddOrders(testContext(t), 50_000))
-	const asShop = "cd " + lab.ShopDir + "; set -a; . ./shop.env; "
 	run := func(script string) { l.on(l.Hosts[0], asShop+script) }
 	run("pg_dump --format custom --file whole.dump; head --bytes -1000 whole.dump > cut.dump")
 	old := l.schema()
