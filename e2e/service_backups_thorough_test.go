@@ -65,7 +65,7 @@ func TestService_KeepsBackups(t *testing.T) {
 	}))
 
 	check(t, c.Members[2].Signal(syscall.SIGKILL))
-	prints(t, c, "service show shop", "5 B", "upgrade", earlier, "the backups on n3 are unknown")
+	prints(t, c, "service show shop", "5 bytes", "upgrade", earlier, "the backups on n3 are unknown")
 }
 
 // The backups share a small disk with theseusd's records and with the service's trees.
@@ -74,7 +74,7 @@ func TestShop_BackupFillsDisk(t *testing.T) {
 	l := bootShop(t)
 	l.onEach(`systemctl stop theseusd; mount -t tmpfs -o size=900m,mode=755 disk /mnt
 		for dir in /var/backups /var/lib/theseus /usr/lib/theseus-services; do
-			mkdir -p $dir; cp -a --parents $dir /mnt; mount --bind /mnt$dir $dir
+			mkdir -p $dir /mnt$dir; cp -a $dir/. /mnt$dir; mount --bind /mnt$dir $dir
 		done
 		systemctl start theseusd`)
 	check(t, l.shop.Start(testContext(t)))

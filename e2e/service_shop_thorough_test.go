@@ -39,7 +39,7 @@ func TestShop_UnderWriters(t *testing.T) {
 	l := adoptedShop(t)
 	l.step("expand", shopLab.expands)
 	l.step("backfill", shopLab.backfills)
-	l.step("the build exits", func(l shopLab) { l.returnsByItself(shopExits, "this build cannot start") })
+	l.step("the build exits", shopLab.waitsForConsent)
 	l.step("the migration fails halfway", func(l shopLab) { l.returnsByItself(shopFailsHalfway, "division by zero") })
 	l.step("offline", shopLab.renames)
 	l.step("the build answers and then fails", shopLab.callsPerson)
@@ -62,7 +62,7 @@ func TestShop_AllPhases(t *testing.T) {
 		l.theseus(0, "system upgrade unstage")
 	})
 	l.step("the undo keeps the writes since expand", func(l shopLab) {
-		file := l.build("2.0.0", "2.0.0", shopExits)
+		file := l.build("2.0.0", "2.0.0", shopFailsHalfway)
 		l.underWriters(func() { l.theseus(7, shopUpgrade+file) })
 		l.wantServing("1.0.0")
 		l.wantOrders()
@@ -119,6 +119,20 @@ func (l shopLab) returnsByItself(spoil, cause string) {
 	l.theseus(0, "system upgrade unstage")
 }
 
+// waitsForConsent ships a build that exits. It was started, so only a person may restore the backup.
+func (l shopLab) waitsForConsent() {
+	file := l.build("2.0.0", "2.0.0", shopExits)
+	before := l.schema()
+	l.underWriters(func() {
+		wantWords(l.t, l.theseus(8, shopUpgrade+file), "this build cannot start", "rollback --ignore writes")
+		l.theseus(0, "system upgrade rollback --ignore writes")
+	})
+	l.wantServing("1.2.0")
+	l.wantSchema(before)
+	l.wantOrders()
+	l.theseus(0, "system upgrade unstage")
+}
+
 // renames ships the offline release. An operator then rolls it back, which returns to the data of the backup.
 func (l shopLab) renames() {
 	file := l.build("2.0.0", "2.0.0", "")
@@ -128,7 +142,7 @@ func (l shopLab) renames() {
 	l.wantOrders()
 
 	*l.writers = (*l.writers)[:len(*l.writers)-3] // the rollback drops their later orders
-	l.theseus(0, "system upgrade rollback")
+	l.theseus(0, "system upgrade rollback --ignore writes")
 	l.awaitServing("1.2.0")
 	l.wantSchema(schema)
 	l.wantOrders()

@@ -111,7 +111,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	case OpPrune:
 		err = deploy.Prune(ctx, local, q.Services[0], q.Keep)
 	case OpDeleteBackups:
-		err = backups.Delete(local.Service(q.Services[0]), q.Backups)
+		err = backups.Delete(ctx, local.Service(q.Services[0]), q.Backups)
 	case OpStop:
 		a.Result, err = deploy.Stop(ctx, local, q.Services[0])
 	case OpStart:

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
@@ -16,8 +18,13 @@ import (
 )
 
 // Delete implements host.Backups.
-func Delete(service records.Service, names []string) error {
+func Delete(ctx context.Context, service records.Service, names []string) error {
 	s := store{service}
+	unlock, err := s.lock(ctx, records.InstallWait) // or the next probe would join in with Sweep
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	for _, name := range names {
 		if !ownName.MatchString(name) {
 			return host.Refused("%.64q is not the name of a backup", name)
@@ -42,7 +49,7 @@ func Delete(service records.Service, names []string) error {
 	return nil
 }
 
-// Sweep deletes the partial backups that a crash has left. It does nothing while a backup is being made.
+// Sweep deletes the partial backups that a crash has left. It does nothing while a backup is being made or deleted.
 func Sweep(ctx context.Context, service records.Service) error {
 	s := store{service}
 	if names, err := s.namesWith(partialSuffix); err != nil || len(names) == 0 {
@@ -63,25 +70,33 @@ func Sweep(ctx context.Context, service records.Service) error {
 	return err
 }
 
-// discard deletes a backup that is marked as partial. It needs no free space.
+// discard deletes a backup that is marked as partial. It needs no free space. The caller holds the lock.
 func (s store) discard(name string) error {
 	if err := removeTree(s.dir(name)); err != nil {
-		return fmt.Errorf("delete the partial backup %s by hand: %w", s.dir(name), err)
+		return fmt.Errorf("the partial backup %s stays (%w): remove the cause, or delete it by hand", s.dir(name), err)
 	}
 	return durable.Remove(s.partial(name))
 }
 
-// removeTree is os.RemoveAll, also for a user other than root whose copy has read-only directories.
+// removeTree is os.RemoveAll, also for a user other than root whose copy has read-only directories. It refuses a tree
+// with a mount point: a command that broke off may have left the service's own data mounted there.
 func removeTree(dir string) error {
-	err := os.RemoveAll(dir)
-	if !errors.Is(err, fs.ErrPermission) || os.Geteuid() == 0 {
-		return err
-	}
-	filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() {
-			os.Chmod(path, 0o700) // RemoveAll reports a directory that stays closed
+	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.IsDir() {
+			return nil // RemoveAll reports the error
+		}
+		var stat unix.Statx_t
+		err = unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, 0, &stat)
+		if err == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0 {
+			return fmt.Errorf("%s is a mount point", path)
+		}
+		if os.Geteuid() != 0 {
+			os.Chmod(path, 0o700) // likewise
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
 	return os.RemoveAll(dir)
 }

@@ -2,10 +2,13 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
@@ -13,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	. "github.com/theseusd/theseus/internal/testrig/hosttest"
+	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -71,9 +75,9 @@ func TestDelete_OnlyOwnBackups(t *testing.T) {
 		h.Files(store{FakeApp}.dir(earlier) + "/dump=whole")
 		ordinary := filepath.Base(backUp(h, model.BackupForUpgrade).Backup)
 		copied := filepath.Base(backUp(h, model.BackupForRollback).Backup)
-		fakehost.Equal(h, Delete(FakeApp, []string{earlier, ordinary, ordinary}), nil)
-		h.Fails(Delete(FakeApp, []string{copied}), "a rollback's copy")
-		h.Fails(Delete(FakeApp, []string{".."}), "not the name of a backup")
+		fakehost.Equal(h, Delete(h.Context(), FakeApp, []string{earlier, ordinary, ordinary}), nil)
+		h.Fails(Delete(h.Context(), FakeApp, []string{copied}), "a rollback's copy")
+		h.Fails(Delete(h.Context(), FakeApp, []string{".."}), "not the name of a backup")
 		fakehost.Equal(h, left(), []string{"." + copied + ".json", earlier, copied})
 
 		listed := Must(List(FakeApp))
@@ -132,4 +136,19 @@ func TestRollbackCopy_ServesNothing(t *testing.T) {
 		backUp(h, model.BackupForContract)
 		fakehost.Equal(h, Must(Newest(FakeApp, nil)).IsZero(), false)
 	})
+}
+
+func TestRemoveTree_StopsAtMount(t *testing.T) {
+	needs.Root(t)
+	backup, data := t.TempDir(), t.TempDir()
+	if err := errors.Join(os.Mkdir(backup+"/view", 0o700), os.WriteFile(data+"/rows", nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount(data, backup+"/view", "", unix.MS_BIND, ""); err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Unmount(backup+"/view", 0)
+	if err := removeTree(backup); err == nil || !disk.Exists(data+"/rows") {
+		t.Errorf("the mounted data is not safe: %v", err)
+	}
 }

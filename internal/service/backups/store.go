@@ -24,7 +24,7 @@ import (
 const (
 	recordSuffix  = ".json"
 	partialSuffix = ".partial"
-	lockFile      = ".lock" // held while a backup is made
+	lockFile      = ".lock" // held while a backup is made or deleted
 	nameLayout    = "20060102T150405Z"
 )
 
@@ -51,7 +51,7 @@ func (s store) record(name string) string  { return s.Backups() + "/." + name + 
 func (s store) partial(name string) string { return s.Backups() + "/." + name + partialSuffix }
 
 func (s store) lock(ctx context.Context, limit time.Duration) (unlock func(), err error) {
-	return disk.Lock(ctx, s.Backups()+"/"+lockFile, limit, "a backup of "+s.Name+" is being made")
+	return disk.Lock(ctx, s.Backups()+"/"+lockFile, limit, "a backup of "+s.Name+" is being made or deleted")
 }
 
 // namesWith returns the names of the backups that have a hidden file with the suffix, oldest first.
