@@ -57,7 +57,7 @@ func TestView_StaysPrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	view := View{
-		{Dir: dir, Mode: 0o755, Keep: []string{"new"}, Links: map[string]string{"current": "new"}},
+		{Dir: dir, Mode: 0o755, Keep: []string{"deleted", "new"}, Links: map[string]string{"current": "new"}},
 		{Dir: secrets, Mode: 0o755, Secrets: map[string][]byte{"app/db": []byte("tiger\n")}, Reader: Owner{UID: 65534}},
 	}
 	b := Bounds{User: &syscall.Credential{Uid: 65534, Gid: 65534}, Setting: Setting{View: view}}

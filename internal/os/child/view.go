@@ -1,6 +1,7 @@
 package child
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -97,7 +98,11 @@ func (c Cover) mount() error {
 		if err := os.Mkdir(filepath.Join(c.Dir, name), 0o755); err != nil {
 			return err
 		}
-		if err := unix.Mount(name, filepath.Join(c.Dir, name), "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
+		err := unix.Mount(name, filepath.Join(c.Dir, name), "", unix.MS_BIND|unix.MS_REC, "")
+		if errors.Is(err, unix.ENOENT) { // it was deleted since it was listed, as an old tree may be
+			err = os.Remove(filepath.Join(c.Dir, name))
+		}
+		if err != nil {
 			return fmt.Errorf("keep %s: %w", name, err)
 		}
 	}
