@@ -90,7 +90,7 @@ func TestOutage_LateHost(t *testing.T) {
 	n3 := l.Hosts[2]
 	l.on(n3, "systemctl stop till.socket till; theseus service release till")
 	awaitAnswer(l.hostLab, "/api/v3/services/till?consistent=true", func(s model.Service) bool { return len(s.Members) == 2 })
-	r, _ := l.ship(lab.TillRelease{}, 0, shipNow)
+	r, _ := l.ship(lab.TillRelease{}, 0, shipNow+" --ignore unadopted")
 	l.theseus(0, "system upgrade unstage")
 
 	l.on(n3, "rm -r /opt/till; theseus service adopt /share/till-1.0.0.zip --yes")
