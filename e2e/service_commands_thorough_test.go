@@ -41,8 +41,8 @@ LoadCredentialEncrypted=sealed:/etc/app/sealed
 $(echo inline | systemd-creds encrypt --with-key=host --pretty --name=inline - -)
 ExecStart=/opt/app/serve
 END
-printf '[Install]\nWantedBy=multi-user.target\n[Service]\nUser=app\nRuntimeDirectory=worker\nExecStart=/opt/worker/serve\n' \
-	>/etc/systemd/system/worker.service
+printf '%s\n' [Install] WantedBy=multi-user.target [Service] User=app RuntimeDirectory=worker \
+	ExecStart=/opt/worker/serve >/etc/systemd/system/worker.service
 install -d -m 777 /share/data; systemctl daemon-reload; theseus service adopt /share/1.0.0.zip --yes
 ln -s /opt/app/env /etc/app.env; systemctl enable --quiet --now app worker`
 

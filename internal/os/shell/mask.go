@@ -15,7 +15,8 @@ var (
 	fileKey     = lazyregexp.New(`(?i)(FILE|PATH|DIR)$`)
 	switchValue = lazyregexp.New(`(?i)^(|0|1|true|false|yes|no|on|off)$`)
 	secretKey   = lazyregexp.New(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
-	// embedded finds passwords within a value: in a URL, in user:password@, in a connection string, and after a user's name.
+	// embedded finds passwords within a value: in a URL, in user:password@, in a connection string, and
+	// after a user's name.
 	embedded = []*lazyregexp.Regexp{
 		lazyregexp.New(`://[^/:@\s]*:([^@\s]+)@`),
 		lazyregexp.New(`://[^/:@\s]*:([^\s,]+)@`), // a password may have an @ of its own

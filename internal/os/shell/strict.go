@@ -48,7 +48,8 @@ var (
 )
 
 // HiddenFailure describes a construct that hides a failure even from sh -e, or returns nil. ErrPipe comes before the
-// others. It looks into the lines of nested shells, but into no script. `a || b` and `if a` count as handling a failure.
+// others. It looks into the lines of nested shells, but into no script. `a || b` and `if a` count as handling a
+// failure.
 func HiddenFailure(line string) error {
 	var s search
 	s.line(line, options{errexit: true})

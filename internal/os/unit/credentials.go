@@ -203,7 +203,8 @@ func decrypt(ctx context.Context, id string, encrypted []byte) ([]byte, error) {
 	cmd.Stderr = &complaint
 	plain, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("systemd-creds decrypt: %w: %s", err, strings.Join(strings.Fields(complaint.String()), " "))
+		line := strings.Join(strings.Fields(complaint.String()), " ")
+		return nil, fmt.Errorf("systemd-creds decrypt: %w: %s", err, line)
 	}
 	return plain, nil
 }

@@ -39,7 +39,8 @@ func (r Runner) MigrationFindings(ctx context.Context, next records.Tree) (found
 			return nil, err
 		}
 		if err := shell.CheckGroups(e.Group, e.Groups); err != nil {
-			found = append(found, hardFinding(fmt.Sprintf("migrations run with the groups of %s, and %v", m.Unit, err), needsRoot))
+			what := fmt.Sprintf("migrations run with the groups of %s, and %v", m.Unit, err)
+			found = append(found, hardFinding(what, needsRoot))
 		}
 	}
 	cause := child.CheckView()

@@ -36,7 +36,8 @@ func TestMigrationFindings_CannotMount(t *testing.T) {
 		"below the root":    {run: `exec "$THESEUS_ROOT` + Program + `"`, want: "names " + Program},
 		"an option":         {run: "perl -I" + Library + " x", want: "names " + Library},
 		"a program on PATH": {run: "app migrate", want: "calls " + Program},
-		"a search path":     {run: "python3 -m x", file: FakeApp.EnvFile() + "=PYTHONPATH=/a:" + Library, want: "PYTHONPATH"},
+		"a search path": {run: "python3 -m x", file: FakeApp.EnvFile() + "=PYTHONPATH=/a:" + Library,
+			want: "PYTHONPATH"},
 		"a virtualenv's tool": {run: "$THESEUS_NEW" + Library + "/tool", want: "the first line",
 			file: NewTree + Library + "/tool=#!" + Library + "/python\n"},
 	}, func(h *fakehost.Host, c testCase) {

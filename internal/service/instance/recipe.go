@@ -144,7 +144,8 @@ func (r Runner) probeRecipe(ctx context.Context, m manifest.Service) (p host.Pro
 	o := r.Run(ctx, m, manifest.Healthy)
 	var answer recipes.Answer
 	if o.Failure == "" && json.Unmarshal([]byte(o.Stdout), &answer) != nil {
-		o.Failure = fmt.Sprintf("healthy printed %q: install the program theseus of this release", shell.Excerpt(r.show(ctx, m, o.Stdout)))
+		printed := shell.Excerpt(r.show(ctx, m, o.Stdout))
+		o.Failure = fmt.Sprintf("healthy printed %q: install the program theseus of this release", printed)
 	} else if answer.Unhealthy != "" {
 		o.Failure = "healthy failed: " + r.show(ctx, m, answer.Unhealthy)
 	}

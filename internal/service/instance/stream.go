@@ -73,8 +73,9 @@ func (s Stream) Run(ctx context.Context, c shell.Command) shell.Outcome {
 // runOwn runs the manifest's own check or backup.
 func (s Stream) runOwn(ctx context.Context, c manifest.Command, env ...string) shell.Outcome {
 	m := s.manifest
-	private := c == manifest.Backup || len(m.Migrations) > 0
-	return s.Run(ctx, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, Timeout: m.Timeout, Private: private})
+	command := shell.Command{Name: string(c), Line: m.Commands[c], Env: env, Timeout: m.Timeout}
+	command.Private = c == manifest.Backup || len(m.Migrations) > 0
+	return s.Run(ctx, command)
 }
 
 // Secrets returns the values that the output must not show.

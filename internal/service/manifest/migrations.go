@@ -229,7 +229,7 @@ func (p *parser) migration(item field, services []Service) (m Migration, command
 
 // waivesCheck reports whether a field is `check: none`. A packed manifest leaves the field out instead.
 func (p *parser) waivesCheck(f field) bool {
-	return !p.packed && f.name == "check" && strings.TrimSpace(f.value.Value) == "none"
+	return !p.packed && f.name == "check" && strings.EqualFold(strings.TrimSpace(f.value.Value), "none")
 }
 
 // checkOffline refuses a field whose use of the phase offline does not fit the rest of the manifest.

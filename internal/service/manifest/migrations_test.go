@@ -21,7 +21,7 @@ migrations:
 
 func TestMigrations_OrderOwnerAndPackedForm(t *testing.T) {
 	s, err := ParseSource([]byte(twoServices+`  - {name: drop, phase: contract, run: psql -c x, check: none}
-  - {name: fill, phase: migrate, run: /opt/shop/manage fill, deadline: 96h, check: none}
+  - {name: fill, phase: migrate, run: /opt/shop/manage fill, deadline: 96h, check: None}
   - {name: own, phase: offline, undo: /opt/shop/restore, check: none}
   - {name: add, phase: expand, run: "\"$THESEUS_NEW/opt/shop/manage\" migrate", check: /opt/worker/done}
 `), "")
