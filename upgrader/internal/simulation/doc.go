@@ -13,7 +13,8 @@
 // that two attempts never overlap, and that each phase runs at its time, once for each cluster.
 //
 // The tests TestOutage do the same for an offline migration; the flag -outages sets the seeds of their sweep. The judge, in
-// outage_judge_test.go, requires that a version runs only on data that fits it, and that no write is dropped unasked.
+// outage_judge_test.go, requires that a version runs only on data that fits it. An acknowledged write must be in the data,
+// or with consent in the named copy. Timers, workers, starts by hand and clients on other machines write too.
 //
 // # Recorded decisions
 //

@@ -10,7 +10,8 @@ import (
 )
 
 func hostControls(p *process) *hosts.Service {
-	return &hosts.Service{Records: p, Cluster: p, Checker: checker{p}, Restarting: func() ([]model.Finding, error) { return nil, nil }}
+	return &hosts.Service{Records: p, Cluster: p, Checker: checker{p}, Peers: p,
+		Restarting: func() ([]model.Finding, error) { return nil, nil }}
 }
 
 // beginOnHosts repairs what the previous run has broken, and starts a patch, a reboot or a maintenance.

@@ -133,12 +133,18 @@ func TestMigrations_SilentHost(t *testing.T) {
 		o.takes = time.Hour
 		p := o.awaitAttempt(model.Migrate)
 		o.takes = time.Second
+		giveUp := func(asked *process) error { return hostControls(asked).GiveUp(asked.ctx, p.on.host.id, admin) }
+		if o.request("give-up", giveUp) {
+			o.fail("a host that answers was given up")
+		}
 		o.stop(p.on.host, 5*time.Minute)
 		o.awaitCall("theseus host give-up " + p.on.host.id)
 		o.idle(time.Minute)
 
 		o.killMigration(p)
-		o.must(fsm.OpHostGiveUp, fsm.HostRef{Member: p.on.host.id, By: admin})
+		if !o.request("give-up", giveUp) {
+			o.fail("a silent host cannot be given up")
+		}
 		o.awaitCall("theseus jobs run migrate")
 		o.idle(time.Minute)
 		o.retryMigration()
