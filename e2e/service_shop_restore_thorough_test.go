@@ -13,7 +13,8 @@ const asShop = "cd " + lab.ShopDir + "; set -a; . ./shop.env; "
 // administer runs statements as the superuser.
 func (l shopLab) administer(database, statements string) {
 	l.t.Helper()
-	l.on(l.shop.Backend, "cd /; runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 "+database+" <<'END'\n"+statements+"\nEND")
+	const psql = "cd /; runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 "
+	l.on(l.shop.Backend, psql+database+" <<'END'\n"+statements+"\nEND")
 }
 
 // Each database is restored as it was, or `restore --check` refuses it.

@@ -1,7 +1,6 @@
 package attempt
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -24,7 +23,7 @@ func TestSupervise_BacksUpFirst(t *testing.T) {
 	}{
 		"work to do":    {backup: dump, check: "test -e /dropped", runs: true},
 		"nothing to do": {backup: dump, check: "true"},
-		"backup fails":  {backup: dump + " && exit 3", check: "test -e /dropped", failure: "not run, because backup failed"},
+		"backup fails":  {backup: "exit 3", check: "test -e /dropped", failure: "not run, because backup failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fakehost.Run(t, func(h *fakehost.Host) {
@@ -45,7 +44,7 @@ func TestSupervise_BacksUpFirst(t *testing.T) {
 				}
 				if c.runs {
 					fakehost.Equal(h, made[0].Reason, model.BackupForContract)
-					fakehost.Equal(h, strings.Contains(strings.Join(end.Lines, "\n"), filepath.Base(made[0].Path)), true)
+					fakehost.Equal(h, strings.Contains(strings.Join(end.Lines, "\n"), made[0].Path), true)
 				}
 			})
 		})

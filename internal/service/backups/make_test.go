@@ -51,7 +51,8 @@ func TestMake_Record(t *testing.T) {
 		fakehost.Equal(h, left(), []string{"." + name + ".json", name})
 		r := Must(disk.ReadJSON[Record](store{FakeApp}.record(name)))
 		fakehost.Equal(h, r, Record{Reason: model.BackupForOutage, Time: r.Time, Size: 5, OneWay: r.OneWay,
-			Version: Must(FakeApp.ReadCurrent()).Manifest.Version, Target: Must(FakeApp.Tree(NewImage)).Manifest.Version})
+			Version: Must(FakeApp.ReadCurrent()).Manifest.Version,
+			Target:  Must(FakeApp.Tree(NewImage)).Manifest.Version})
 		fakehost.Equal(h, Must(ForUndo(FakeApp, name)), got.Backup)
 
 		_, err := Make(h.Context(), WholeHost, "app", NewImage, "")
@@ -81,7 +82,8 @@ func TestDelete_OnlyOwnBackups(t *testing.T) {
 		fakehost.Equal(h, left(), []string{"." + copied + ".json", earlier, copied})
 
 		listed := Must(List(FakeApp))
-		fakehost.Equal(h, []model.BackupReason{listed[0].Reason, listed[1].Reason}, []model.BackupReason{"", "rollback"})
+		fakehost.Equal(h, listed[0].Reason, "")
+		fakehost.Equal(h, listed[1].Reason, model.BackupForRollback)
 		fakehost.Equal(h, listed[0].Time.Year(), 2026)
 	})
 }

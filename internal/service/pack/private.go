@@ -101,7 +101,7 @@ func (s *sources) checkPrivacy() error {
 		return err
 	}
 	for _, file := range slices.Sorted(maps.Keys(s.archives)) {
-		const remedy = "name the archive's other paths, or unpack it and run `chmod -R a+rX` on the files that are no secret"
+		const remedy = "name the archive's other paths, or unpack it and run `chmod a+rX` on those that are no secret"
 		if err := s.archives[file].privacy.check(remedy); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}

@@ -47,6 +47,6 @@ func hasKey(text []byte) bool {
 }
 
 func errHoldsKey(what string) error {
-	return fmt.Errorf("%s holds a private signing key, with which its readers could sign packages: keep the key outside "+
-		"the package's sources; if an earlier package has shipped it, replace the key as docs/keys.md describes", what)
+	return fmt.Errorf("%s holds a private signing key, with which its readers could sign packages: keep the key "+
+		"outside the package's sources; if an earlier package has shipped it, replace it as docs/keys.md describes", what)
 }
