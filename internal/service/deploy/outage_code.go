@@ -129,11 +129,11 @@ func (f codeFinder) runBy(c *commands) bool {
 			if !f.has(file) {
 				continue
 			}
-			isDir := fileMode(file).IsDir()
-			if isDir && c.interprets {
+			mode := fileMode(file)
+			if mode.IsDir() && c.interprets {
 				return true
 			}
-			if !isDir && instance.IsCode(file) {
+			if mode.IsRegular() && instance.IsCode(file) {
 				return true
 			}
 		}

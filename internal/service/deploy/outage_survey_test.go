@@ -34,6 +34,7 @@ func TestOutage_UnitsThatRunItsCode(t *testing.T) {
 		"a first line":         {command: wrapper, file: wrapper + "*=#!" + Program + "\n", want: true},
 		"gunicorn":             {command: wrapper + " --chdir " + Library, file: wrapper + "*=#!" + python + "\n", want: true},
 		"a backup":             {command: "/bin/tar c " + Library},
+		"a backup script":      {command: "/bin/sh backup.sh " + Library},
 		"an exporter":          {command: "/bin/node_exporter --directory=" + Library},
 		"a user of its name":   {command: "/bin/sh -c 'pg_dump -U app app'", env: "PATH=/usr/bin"},
 		"a comment":            {command: wrapper, file: wrapper + "*=#!/bin/sh\n# not " + Program + "\n"},
