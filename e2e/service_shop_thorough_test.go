@@ -170,7 +170,7 @@ func (l shopLab) callsPerson() {
 		l.wantCount("shop_order WHERE product = 'after-the-rename'", "1")
 
 		l.theseus(0, "system upgrade unstage")
-		l.theseus(0, shopUpgrade+corrected+" --soak 0")
+		l.theseus(0, shopUpgrade+corrected+" --soak 0 --ignore migrations")
 	})
 	l.wantServing("2.0.2")
 	l.wantOrders()
