@@ -78,7 +78,7 @@ func TestOutage_OtherWriters(t *testing.T) {
 		l.ship(lab.TillRelease{Migrations: elsewhere}, 0, shipNow)
 		l.theseus(0, "system upgrade verify")
 		l.on(n2, "touch /run/other-database")
-		wantWords(t, l.theseus(1, "system upgrade verify"), "n2", "the check of the migration schema finds work")
+		wantWords(t, l.theseus(6, "system upgrade verify"), "n2", "the check of the migration schema finds work")
 		l.on(n2, "rm /run/other-database")
 	})
 }
@@ -99,7 +99,7 @@ func TestOutage_LateHost(t *testing.T) {
 
 	l.clearEvents()
 	l.theseus(0, "system upgrade "+l.shared("till-"+r.Version()+".zip")+shipNow)
-	l.on(n3, "systemctl start till.socket worker")
-	l.wantServing(r)
 	l.wantCount("till-stop", 0)
+	l.on(n3, "systemctl stop till; systemctl start till.socket worker") // they were down before
+	l.wantServing(r)
 }

@@ -118,7 +118,9 @@ type OutageInstance struct {
 	Stop string `json:"stop,omitempty" level:"13"`
 	// Doubtful is set if the command of Backup would also have succeeded after a failure of one of its parts.
 	Doubtful bool `json:"doubtful,omitempty" level:"13"`
-	Copied   bool `json:"copied,omitempty" level:"13"` // its host has made the copy of the present rollback, or has tried to
+	// Elsewhere is set if that command has left Backup empty. A second run might overwrite what it has saved.
+	Elsewhere bool `json:"elsewhere,omitempty" level:"13"`
+	Copied    bool `json:"copied,omitempty" level:"13"` // its host has made the copy of the present rollback, or has tried to
 }
 
 // The risks that an operator may accept for a rollback.

@@ -56,10 +56,11 @@ type OutageResult struct {
 	// Unserved is set by release 1.7 if a first instance was not started, or has exited without ever answering.
 	Unserved bool `json:"unserved,omitempty"`
 
-	// Stop and Doubtful are as in model.OutageInstance. Started says why Stop is a new ID.
-	Stop     string `json:"stop,omitempty" level:"13"`
-	Started  string `json:"started,omitempty" level:"13"`
-	Doubtful bool   `json:"doubtful,omitempty" level:"13"`
+	// Stop, Doubtful and Elsewhere are as in model.OutageInstance. Started says why Stop is a new ID.
+	Stop      string `json:"stop,omitempty" level:"13"`
+	Started   string `json:"started,omitempty" level:"13"`
+	Doubtful  bool   `json:"doubtful,omitempty" level:"13"`
+	Elsewhere bool   `json:"elsewhere,omitempty" level:"13"`
 	// Copy is the directory of a rollback's copy.
 	Copy string `json:"copy,omitempty" level:"13"`
 }
@@ -241,7 +242,7 @@ func applyReport(e entry, o *model.Outage, c OutageReport) error {
 		in.Held, in.Stopped = r.Held, r.Stopped
 		if r.Backup != "" {
 			in.Backup, in.SavedAt = r.Backup, e.at
-			in.Doubtful = r.Doubtful
+			in.Doubtful, in.Elsewhere = r.Doubtful, r.Elsewhere
 		}
 		switch o.Stage {
 		case model.OutageTrying:

@@ -47,9 +47,7 @@ func takeHolds(e entry, u *model.Upgrade) error {
 		return err
 	}
 	u.Outage = outage.WithHolds(u, estate.Members, d.Outages)
-	if u.Outage != nil {
-		outage.Observe(u.Outage)
-	}
+	outage.Observe(u)
 	return nil
 }
 
@@ -160,7 +158,6 @@ func settleLeftOutages(e entry, members map[string]model.Member) error {
 			case onOld:
 				outdate(o)
 			case onNew:
-				outage.Observe(o)
 				closeLeftOutage(d, i, members)
 			}
 		}

@@ -109,7 +109,7 @@ func RollbackAction(p ledger.Picture) Action {
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
 	if risks := undoRisks(p); len(risks) > 0 {
 		path := "rollback?ignore=" + strings.Join(risks, ",")
-		a = actionOf("rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up.Outage, risks), "start")
+		a = actionOf("rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up, risks), "start")
 		a.Command = outage.RollbackCommand(risks)
 	}
 	if rollout.Soaking(up) {

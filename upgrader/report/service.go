@@ -65,7 +65,7 @@ func addPasses(r *runview.Run, members map[string]model.Member, up *model.Upgrad
 	r.ServiceBackups = up.ServiceBackups
 	if !up.Completed {
 		r.UndoRisks = outage.Risks(up, members)
-		r.UndoWarning = outage.UndoWarning(up.Outage, r.UndoRisks)
+		r.UndoWarning = outage.UndoWarning(up, r.UndoRisks)
 	}
 	if up.Outage != nil {
 		r.RollbackCopies = up.Outage.Copies

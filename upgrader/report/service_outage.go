@@ -115,7 +115,7 @@ func undoRisks(p ledger.Picture) []string { return outage.Risks(p.Upgrade, p.Mem
 func chooseUndo(p ledger.Picture) string {
 	up := p.Upgrade
 	if risks := undoRisks(p); len(risks) > 0 {
-		return outage.RollbackCommand(risks) + ": " + outage.UndoWarning(up.Outage, risks)
+		return outage.RollbackCommand(risks) + ": " + outage.UndoWarning(up, risks)
 	}
 	if up.Outage.Converted() {
 		return "theseus system upgrade rollback: the data is copied, the undo commands run, and the old version starts"
@@ -182,7 +182,7 @@ func RefuseUndo(p ledger.Picture) error {
 
 // RefuseRisks returns the error for a rollback that lacks the operator's consent. started is a host's reason, or "".
 func RefuseRisks(up *model.Upgrade, risks []string, started string) error {
-	lines := []string{runName(up) + " was not rolled back, because " + outage.UndoWarning(up.Outage, risks)}
+	lines := []string{runName(up) + " was not rolled back, because " + outage.UndoWarning(up, risks)}
 	if saved := outage.SavedAt(up.Outage); !saved.IsZero() {
 		lines = append(lines, "the backup is "+rollout.Span(max(time.Since(saved), time.Second).Round(time.Second))+" old")
 	}

@@ -59,7 +59,7 @@ func lacksCopy(up *model.Upgrade, members map[string]model.Member) func(model.Ou
 		switch {
 		case slices.ContainsFunc(peers, func(peer model.OutageInstance) bool { return peer.Copied }):
 			return false
-		case slices.ContainsFunc(peers, hasBackup) && !hasBackup(in):
+		case slices.ContainsFunc(peers, hasBackup) && !hasBackup(in), in.Elsewhere:
 			return false
 		}
 		return canBackUp(up.Archive, in.Service) && mayBeUndone(up, in)
@@ -86,14 +86,17 @@ func backedUp(up *model.Upgrade, members map[string]model.Member) bool {
 	return true
 }
 
-// canCopy reports whether the package has a backup command for the data of every migration that has begun.
-func canCopy(up *model.Upgrade) bool {
+// whyNoCopy returns why the data of a migration that has begun cannot be copied, or "".
+func whyNoCopy(up *model.Upgrade) string {
+	if slices.ContainsFunc(up.Outage.Instances, func(in model.OutageInstance) bool { return in.Elsewhere }) {
+		return "the backup command does not write to $THESEUS_BACKUP, so a copy might overwrite the backup"
+	}
 	for _, c := range up.Outage.Begun {
 		if m := up.Archive.Migration(c.Name); m == nil || !canBackUp(up.Archive, m.Service) {
-			return false
+			return "the package has no backup command"
 		}
 	}
-	return true
+	return ""
 }
 
 func doubtful(o *model.Outage) bool {
@@ -105,6 +108,6 @@ func DropBackups(o *model.Outage) {
 	for i := range o.Instances {
 		in := &o.Instances[i]
 		in.Backup, in.SavedAt = "", ""
-		in.Doubtful = false
+		in.Doubtful, in.Elsewhere = false, false
 	}
 }

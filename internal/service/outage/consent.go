@@ -31,12 +31,18 @@ func NoteStop(o *model.Outage, in *model.OutageInstance, id, started string) {
 	in.Stop = id
 }
 
-// Observe puts an outage under the rules of protocol level 13. An earlier one has no proof against a start.
-func Observe(o *model.Outage) {
-	if !o.Observed && o.Converted() {
-		o.Served = true
+// Observe puts the outage of an upgrade under the rules of protocol level 13. An earlier one has no proof against a
+// start, and only its undo shows where its backup is.
+func Observe(up *model.Upgrade) {
+	o := up.Outage
+	if o == nil || o.Observed {
+		return
 	}
-	o.Observed = true
+	o.Observed, o.Served = true, o.Converted()
+	readsBackup := slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.UndoReadsBackup })
+	for i, in := range o.Instances {
+		o.Instances[i].Elsewhere = hasBackup(in) && !readsBackup
+	}
 }
 
 // Risks returns what an operator must ignore for a rollback with undo.
@@ -48,7 +54,7 @@ func Risks(up *model.Upgrade, members map[string]model.Member) (risks []string) 
 	if MayHaveServed(o, members) || doubtful(o) || !o.Observed {
 		risks = append(risks, model.IgnoreWrites)
 	}
-	if !canCopy(up) {
+	if whyNoCopy(up) != "" {
 		risks = append(risks, model.IgnoreBackup)
 	}
 	return risks

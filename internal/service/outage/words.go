@@ -119,10 +119,11 @@ func SavedAt(o *model.Outage) (oldest time.Time) {
 }
 
 // UndoWarning says what a rollback with these risks would cost, or returns "" if it has none.
-func UndoWarning(o *model.Outage, risks []string) string {
+func UndoWarning(up *model.Upgrade, risks []string) string {
 	if len(risks) == 0 {
 		return ""
 	}
+	o := up.Outage
 	text := "the undo of " + Names(o.Begun)
 	switch saved := SavedAt(o); {
 	case doubtful(o):
@@ -134,8 +135,8 @@ func UndoWarning(o *model.Outage, risks []string) string {
 	default:
 		text += " may drop all writes since the backup of " + saved.UTC().Format(time.RFC3339)
 	}
-	if slices.Contains(risks, model.IgnoreBackup) {
-		return text + ", without a copy: the package has no backup command"
+	if why := whyNoCopy(up); why != "" {
+		return text + ", without a copy: " + why
 	}
 	return text + " (a copy is made first)"
 }
@@ -157,6 +158,8 @@ func WhyNotUnasked(up *model.Upgrade, members map[string]model.Member) string {
 		return "a removed host cannot show that it has taken no writes"
 	case doubtful(o):
 		return "the backup command has a pipe or several commands, and a part of it may have failed unnoticed"
+	case backedUp(up, members):
+		return whyNoCopy(up)
 	}
 	return "there is no backup"
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -38,7 +39,7 @@ func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
 	if up != nil {
 		timeout = up.Archive.Build(s.Service).Timeout
 	}
-	q := newCheck(up, *s, j.Action, timeout, target.Hosts)
+	q := newCheck(up, *s, j.Action, timeout, confirmingHosts(p, j))
 	q.announce = func(why string) {
 		note := fsm.UpgradeRef{ID: j.Migration.Upgrade, Note: j.Action + ": " + why}
 		if err := w.Ledger().Propose(ctx, fsm.OpUpgradeNote, note); ledger.IgnoreConflict(err) != nil {
@@ -64,6 +65,24 @@ func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
 	note := "no check contradicts the result for " + dataplan.Place(s.Service, target.Cluster)
 	c := fsm.AttemptConfirm{Job: j.ID, Epoch: j.Epoch, Cluster: target.Cluster, Note: note}
 	return ledger.IgnoreConflict(w.Ledger().Propose(ctx, fsm.OpAttemptConfirm, c))
+}
+
+// confirmingHosts returns the IDs of the hosts that are asked about a job's next cluster. After the switch that
+// includes those that an earlier run has upgraded.
+func confirmingHosts(p ledger.Picture, j model.Job) []string {
+	s := j.OfService()
+	ids := slices.Clone(s.Clusters[0].Hosts)
+	if j.Migration.Phase == model.Expand {
+		return ids
+	}
+	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
+		in := p.Members[id].Instance(s.Service)
+		upgraded := in != nil && in.Image == s.Image
+		if upgraded && in.InCluster(s.Clusters[0].Cluster) && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func confirmRun(ctx context.Context, hosts asker, q checkQuestion) error {

@@ -56,6 +56,25 @@ func (a *Agent) askChecks(ctx context.Context, up *model.Upgrade, members map[st
 	return due, nil
 }
 
+// lackingHere returns the first expand or offline migration of a service whose check finds work on this host, or "".
+func (a *Agent) lackingHere(ctx context.Context, up *model.Upgrade, members map[string]model.Member,
+	b model.ServiceBuild) (string, error) {
+	job := model.ServiceJob{Package: up.Archive.Service, Service: b.Name, Image: b.Image}
+	for _, m := range slices.Concat(up.Archive.MigrationsOf(model.Expand), up.Archive.MigrationsOf(model.Offline)) {
+		if m.Service != b.Name {
+			continue
+		}
+		v, err := a.asker(members).askCheck(ctx, newCheck(up, job, m.Name, b.Timeout, []string{a.Self.ID}))
+		if err != nil {
+			return "", err
+		}
+		if v == workToDo {
+			return m.Name, nil
+		}
+	}
+	return "", nil
+}
+
 // askData is the work of the effect rollout.AskData.
 func (a *Agent) askData(ctx context.Context, t *executor.Task) error {
 	up := t.Upgrade

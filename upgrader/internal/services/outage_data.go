@@ -21,6 +21,7 @@ func (w *outageWork) backUp(ctx context.Context, p *outagePart) error {
 		return err
 	}
 	p.result.Backup, p.result.Doubtful = made.Backup, made.Doubtful
+	p.result.Elsewhere = made.Empty
 	p.note = backupText(p.Service, made)
 	return nil
 }

@@ -158,7 +158,29 @@ func (t *turn) BeforeProbation(ctx context.Context, newProcess bool) error {
 			return err
 		}
 	}
+	if err := t.checkAfterSwitch(ctx); err != nil {
+		return err
+	}
 	t.Monitor.BeginTrial(t.Upgrade, t.Build.Name)
+	return nil
+}
+
+// checkAfterSwitch asks the checks once more on the first host. Before the switch, one that runs through systemd or a
+// container engine has asked the old code.
+func (t *turn) checkAfterSwitch(ctx context.Context) error {
+	up := t.Upgrade
+	upgraded := func(row model.Progress) bool { return row.Service == t.Build.Name && row.Step == model.StepDone }
+	if up.Turn.Back || t.Journal.Failure != "" || slices.ContainsFunc(up.Members, upgraded) {
+		return nil
+	}
+	name, err := t.agent.lackingHere(ctx, up, t.Members, t.Build)
+	if err != nil {
+		return step.Retry(err)
+	}
+	if name != "" {
+		return step.Failure("the check of " + name + " finds work now that the new version is installed, and found none " +
+			"before: let its commands name the new files with $THESEUS_NEW")
+	}
 	return nil
 }
 

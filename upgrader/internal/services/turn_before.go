@@ -52,19 +52,13 @@ func (t *turn) prepareForward(ctx context.Context) error {
 	if err := t.agent.install(ctx, up.Archive); err != nil || up.Phase != model.PhaseFinished {
 		return err
 	}
-	job := model.ServiceJob{Package: up.Archive.Service, Service: t.Build.Name, Image: t.Build.Image}
-	for _, m := range slices.Concat(up.Archive.MigrationsOf(model.Expand), up.Archive.MigrationsOf(model.Offline)) {
-		if m.Service != t.Build.Name {
-			continue
-		}
-		v, err := t.agent.asker(t.Members).askCheck(ctx, newCheck(up, job, m.Name, t.Build.Timeout, []string{t.Self.ID}))
-		if err != nil {
-			return step.Retry(err)
-		}
-		if v == workToDo {
-			return model.Problemf(model.Refused, "the check of %s finds work here, but none on the other hosts: "+
-				"if this host has a database of its own, %s, and upgrade again", m.Name, separateRemedy)
-		}
+	name, err := t.agent.lackingHere(ctx, up, t.Members, t.Build)
+	if err != nil {
+		return step.Retry(err)
+	}
+	if name != "" {
+		return model.Problemf(model.Refused, "the check of %s finds work here, but none on the other hosts: "+
+			"if this host has a database of its own, %s, and upgrade again", name, separateRemedy)
 	}
 	return nil
 }

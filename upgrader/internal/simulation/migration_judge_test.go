@@ -38,6 +38,8 @@ type dataWorld struct {
 	takes     time.Duration // one attempt
 	failures  int           // the number of attempts that are still to exit with an error
 	checked   bool          // the migrations of the serving phases have checks
+	// asksOldCode is set if the commands run the installed version, which has no work to do.
+	asksOldCode bool
 }
 
 func (w *world) databaseOf(in *instance) *database {
@@ -57,6 +59,8 @@ func (w *world) askCheck(in *instance, migration string) host.Result {
 	switch {
 	case w.hasOutages():
 		return host.Result{Pending: db.schema != newSchema}
+	case w.asksOldCode && w.isOld(in):
+		return host.Result{}
 	case w.checked:
 		return host.Result{Pending: db.done[migration] == 0}
 	}
@@ -119,7 +123,7 @@ func (h fakeHost) Advance(ctx context.Context, service, image string,
 func (w *world) startMigration(in *instance, image string, o host.AttemptOrder) {
 	w.note(in.host.id, "host migrate", o.Migration)
 	p := &migrationProcess{order: o, on: in, ends: time.Now().Add(w.takes)}
-	if w.checked && w.databaseOf(in).done[o.Migration] > 0 {
+	if w.checked && !w.askCheck(in, o.Migration).Pending {
 		p.gone, p.skipped = true, true
 		w.processes = append(w.processes, p)
 		return
@@ -165,7 +169,7 @@ func (w *world) checkAttempt(in *instance, image string, phase model.MigrationPh
 // checkExpanded judges a switch to the new version.
 func (w *world) checkExpanded(in *instance, image string) {
 	w.runningMigrations()
-	forward := w.databases != nil && !w.hasOutages() && versionOf(image) == w.Upgrade.Archive.Version
+	forward := w.databases != nil && !w.hasOutages() && !w.asksOldCode && versionOf(image) == w.Upgrade.Archive.Version
 	if forward && w.databaseOf(in).done[string(model.Expand)] == 0 {
 		w.fail("%s starts the new version before expand", in.host.id)
 	}

@@ -20,6 +20,7 @@ type outageWorld struct {
 	undoDoesNothing bool // it exits with 0, and the data stays converted
 	copyFailures    int
 	pipedBackup     bool // the backup command hides its failure, and saves no row
+	fixedPath       bool // it writes to a file of its own, which each run overwrites
 	backups         []backup
 	acknowledged    int // the number of all writes
 	unholdable      *member
@@ -88,8 +89,11 @@ func (w *world) backUp(in *instance, reason model.BackupReason) host.Result {
 	if w.pipedBackup && reason == model.BackupForOutage {
 		b.writes = nil
 	}
+	if w.fixedPath && reason == model.BackupForRollback {
+		w.fail("%s overwrites the backup with the copy", in.host.id)
+	}
 	w.backups = append(w.backups, b)
-	return host.Result{Backup: "/backup/" + b.name, Doubtful: w.pipedBackup}
+	return host.Result{Backup: "/backup/" + b.name, Doubtful: w.pipedBackup, Empty: w.fixedPath}
 }
 
 var errHelperDown = errors.New("the root helper did not answer")

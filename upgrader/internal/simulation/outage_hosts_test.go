@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -243,6 +244,35 @@ func TestMigrations_LateHostWithOwnDatabase(t *testing.T) {
 			o.fail("the late host runs the new version on data without expand")
 		}
 		o.wantInIssues("CLUSTER=")
+	})
+}
+
+func TestMigrations_OldCodeHasAnswered(t *testing.T) {
+	playMigrations(t, 1, []string{"", "", ""}, func(o *operator) {
+		o.checked, o.asksOldCode = true, true
+		o.begin()
+		o.awaitCall("theseus system upgrade start")
+		o.wantInResult("the check of expand finds work now")
+		if slices.ContainsFunc(o.instances(0), func(in *instance) bool { return !o.isOld(in) }) {
+			o.fail("a host keeps the new version on data without expand")
+		}
+	})
+}
+
+// The first run has upgraded a host with its own database, and has left the later phases to the second.
+func TestMigrations_SeparateDatabaseOfEarlierRun(t *testing.T) {
+	playMigrations(t, 1, []string{"", "", ""}, func(o *operator) {
+		o.checked = true
+		o.members[0].instances[0].database = "staging"
+		for _, hosts := range []string{"n1", "n2,n3"} {
+			o.stage(serviceUpgrade)
+			o.request("start", func(p *process) error {
+				return controls(p).Start(p.ctx, []byte(`{"on":"`+hosts+`","probation":"1s","soak":"0s"}`), admin)
+			})
+			o.idle(2 * time.Minute)
+		}
+		o.awaitCall("theseus jobs run migrate")
+		o.wantInIssues("the migration migrate of web 9.0.1 is unfinished")
 	})
 }
 

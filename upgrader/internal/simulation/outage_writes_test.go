@@ -140,7 +140,8 @@ func TestOutage_CopyFails(t *testing.T) {
 
 func TestOutage_NoUndoWithoutSoundBackup(t *testing.T) {
 	for way, fault := range map[string]func(*operator){
-		withConsent: func(o *operator) { o.pipedBackup = true },
+		withConsent:                func(o *operator) { o.pipedBackup = true },
+		"rollback --ignore backup": func(o *operator) { o.fixedPath = true },
 		"rollback": func(o *operator) {
 			o.current.migrations[0].UndoReadsBackup = false
 			o.current.options.Backup = model.BackupNone
