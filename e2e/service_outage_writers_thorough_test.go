@@ -97,6 +97,12 @@ func TestOutage_LateHost(t *testing.T) {
 	l.awaitOn(n3, "theseus status -o table | grep 'n3: till is kept from starting'")
 	l.wantHeld(n3)
 
+	wantWords(t, l.on(n3, "theseus service release till 2>&1"), "no longer kept from starting")
+	l.on(n3, "! ls /etc/systemd/system/*.d/theseus-hold-*")
+	awaitAnswer(l.hostLab, "/api/v3/services/till?consistent=true", func(s model.Service) bool { return len(s.Members) == 2 })
+	l.on(n3, "rm -r /opt/till; theseus service adopt /share/till-1.0.0.zip --yes")
+	l.awaitOn(n3, "theseus status -o table | grep 'n3: till is kept from starting'")
+
 	l.clearEvents()
 	l.theseus(0, "system upgrade "+l.shared("till-"+r.Version()+".zip")+shipNow)
 	l.wantCount("till-stop", 0)

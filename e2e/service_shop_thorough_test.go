@@ -141,11 +141,28 @@ func (l shopLab) renames() {
 	l.wantServing("2.0.0")
 	l.wantOrders()
 
+	const late = "shop_order WHERE product = 'late'"
+	for range 1000 {
+		check(l.t, l.shop.Order(l.shop.Backend.IP, "late"))
+	}
+	all := l.sql("SELECT count(*) FROM shop_order")
+	wantWords(l.t, l.theseus(6, "system upgrade rollback"), "may drop all writes since", "rollback --ignore writes")
+	l.wantCount(late, "1000")
+
 	*l.writers = (*l.writers)[:len(*l.writers)-3] // the rollback drops their later orders
-	l.theseus(0, "system upgrade rollback --ignore writes")
+	out := l.theseus(0, "system upgrade rollback --ignore writes")
 	l.awaitServing("1.2.0")
 	l.wantSchema(schema)
 	l.wantOrders()
+
+	saved := l.awaitRun(func(s lab.Status) bool { return len(s.RollbackCopies) == 1 }).RollbackCopies[0]
+	wantWords(l.t, out, saved.Path)
+	l.on(l.host(saved.Member), "install -m 644 "+saved.Path+"/shop.dump "+lab.SharedDir+"/copy")
+	counts := l.on(l.shop.Backend, `cd /; sudo="runuser -u postgres --"; $sudo createdb copy; $sudo pg_restore -d copy `+
+		lab.SharedDir+`/copy; $sudo psql -At copy -c "SELECT count(*) FROM `+late+`" -c "SELECT count(*) FROM shop_order"`)
+	if counts != "1000\n"+all {
+		l.t.Errorf("the copy has these late and all orders: %q, want 1000 and %s", counts, all)
+	}
 	l.theseus(0, "system upgrade unstage")
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/service/adopt"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	. "github.com/theseusd/theseus/internal/testrig/hosttest"
@@ -80,8 +81,13 @@ func TestAdopt_FailedInstallationIsUndone(t *testing.T) {
 		f.check(os.MkdirAll(f.root+dir, 0o755))
 	}
 	// The second path is taken after the plan, when the first is a link already.
-	pkg := f.build("1.1.0", "check", `echo data > "$THESEUS_ROOT`+Library+`/late"`)
-	_, err := f.adopt(pkg)
+	file := Must(os.Open(f.build("1.1.0")))
+	defer file.Close()
+	pkg := &watchedFile{File: file, onRead: func() {}}
+	plans, _, err := adopt.PlanAdoption(f.Context(), pkg, Must(file.Stat()).Size(), adopt.Options{Root: f.root})
+	f.check(err)
+	pkg.onRead = func() { f.check(os.WriteFile(f.root+Library+"/late", []byte("data"), 0o644)) } // while it is unpacked
+	_, err = plans[0].Adopt(f.Context())
 	f.wantProblem(err, model.Refused, "has appeared")
 	if disk.Exists(f.root+Program) || disk.Exists(f.root+records.TreesDir+"/app") || f.read(Library+"/late") == "" {
 		t.Errorf("the host has %v", f.files())
@@ -125,4 +131,15 @@ func TestAdopt_InstallsForUnit(t *testing.T) {
 			h.Errorf("the adoption has asked systemd for %s", calls)
 		}
 	})
+}
+
+// watchedFile calls onRead before each read.
+type watchedFile struct {
+	*os.File
+	onRead func()
+}
+
+func (w *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
+	w.onRead()
+	return w.File.ReadAt(p, offset)
 }

@@ -37,7 +37,7 @@ const (
 	StepStop OutageStep = "stop"
 	// StepRecall is StepStop for a version that may be broken: a stop that hangs ends in a kill.
 	StepRecall OutageStep = "recall"
-	// StepLook changes nothing. It fails if a process of the service runs, and otherwise sets Result.Stop or Result.Started.
+	// StepLook stops nothing. It fails if a process of the service runs, and otherwise sets Result.Stop or Result.Started.
 	StepLook OutageStep = "look"
 	// StepBackUp runs the backup command, and sets Result.Backup.
 	StepBackUp OutageStep = "back-up"

@@ -34,7 +34,7 @@ func endedUpgrade(r Run) Summary {
 		if i := slices.IndexFunc(r.Causes, func(c Cause) bool { return c.Kind == CauseStranded }); i >= 0 {
 			s.NeedsYou = true
 			s.Next = sentences(r.product()+" stays stopped on "+list(r.Causes[i].Hosts)+", which has never had the old version",
-				"The next upgrade starts it there")
+				"Upgrade again; or release the service there, and adopt the old version")
 		}
 		if len(r.Causes) > 0 && r.Causes[0].Kind == CauseUnfinished {
 			s.NeedsYou = true

@@ -285,8 +285,13 @@ func dataAfterRollback(up *model.Upgrade) string {
 	if up.OfServices() || slices.ContainsFunc(up.Archive.Migrations, stays) {
 		left = "changes that cannot be undone stay, and Theseus does not check that the previous version can read them"
 	}
-	if offline := len(up.Archive.MigrationsOf(model.Offline)); offline > 0 && offline == len(up.Archive.Migrations) {
-		left = "the data fits the previous version"
+	offline := len(up.Archive.MigrationsOf(model.Offline))
+	if offline > 0 && offline == len(up.Archive.Migrations) {
+		return "the data fits the previous version"
+	}
+	if offline > 0 && up.Outage != nil {
+		return "the offline ones are taken back; the changes of the other phases stay, and Theseus does not check " +
+			"that the previous version can read them"
 	}
 	return left
 }

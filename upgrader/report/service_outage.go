@@ -200,7 +200,7 @@ func holdIssues(p ledger.Picture) (all []model.Finding) {
 		for _, in := range p.Members[id].Services {
 			why := outage.Stray(id, in, outages, p.ServiceData.Points)
 			f := model.Finding{Name: model.FindingMigrations, Member: p.Members[id].Name, Service: in.Service,
-				Remedy: "upgrade it with a package that fits the data: `theseus system upgrade FILE`"}
+				Remedy: "upgrade it with a package that fits the data; or release the service there, and adopt such a package"}
 			switch {
 			case outage.Covers(outages, id, in.Service), in.Hold == nil && why == "":
 				continue

@@ -56,8 +56,17 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	if err := attempt.CheckServiceIdle(ctx, s); err != nil {
 		return nil, err
 	}
-	if err := s.RefuseAnyHold(); err != nil {
-		return nil, err
+	held := s.RefuseAnyHold()
+	if held != nil && !st.Stray {
+		return nil, held
+	}
+	if held != nil { // no outage needs this host, and a release is its way to another version
+		if err := s.DataHold().End(ctx, unit.Unit{Name: st.Members.Own, Timeout: records.SystemdLimit}, st.Members); err != nil {
+			return nil, err
+		}
+		defer func() {
+			notes = append(notes, name+" is no longer kept from starting: install a version that fits its data before the next boot")
+		}()
 	}
 	if a, err := s.ReadAdoption(); err == nil && a.Unit != "" && s.Root == "" { // release reports the error
 		if err := unit.EndTry(a.Unit); err != nil { // an operator may have ended an outage by hand

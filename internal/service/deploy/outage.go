@@ -48,7 +48,7 @@ func OutageStep(ctx context.Context, l records.Local, name, image string, order 
 	return host.Result{}, host.Refused("%.64q is not a step of an outage", order.Step)
 }
 
-// observe does the steps that change nothing, and so need no lock.
+// observe does the steps that leave the service as it is, and so need no lock.
 func observe(ctx context.Context, l records.Local, name, image string, order host.OutageOrder) (host.Result, error) {
 	s := l.Service(name)
 	v, err := s.View()
@@ -59,7 +59,11 @@ func observe(ctx context.Context, l records.Local, name, image string, order hos
 		return host.Result{}, err
 	}
 	if order.Step == host.StepLook {
-		return look(ctx, s, v)
+		result, err := look(ctx, s, v)
+		if err == nil && result.Failure != "" && v.Stop.ID != "" {
+			err = endStop(ctx, s, v.Stop.ID, result.Started)
+		}
+		return result, err
 	}
 	sv, err := surveyOutage(ctx, s, v, order.Services)
 	if err != nil {
@@ -84,6 +88,7 @@ func hold(ctx context.Context, s records.Service, v *records.View, origin string
 	if origin == v.Current.Image || origin == v.Kept {
 		v.Origin = origin
 	}
+	v.Stray = origin == ""
 	if !v.Stopped && !s.DataHold().Has("*") && order.Step != host.StepRecall {
 		v.Companions = nil // those of an earlier switch, which the start after a refusal must not revive
 	}

@@ -110,6 +110,20 @@ func look(ctx context.Context, s records.Service, v records.View) (result host.R
 	return result, nil
 }
 
+// endStop records that a look has seen a process. One outside the units leaves no trace once it has ended.
+func endStop(ctx context.Context, s records.Service, id, why string) error {
+	_, v, unlock, err := awaitSwitch(ctx, s)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if v.Stop.ID != id {
+		return nil
+	}
+	v.Stop = records.Stop{Ended: why}
+	return disk.WriteJSON(s.File(records.StateFile), v.State)
+}
+
 // maxNamed is how many processes a failure names.
 const maxNamed = 5
 

@@ -185,6 +185,20 @@ func TestOutage_ProcessAfterStop(t *testing.T) {
 	})
 }
 
+// A job of cron runs during one look, and has ended by the next.
+func TestOutage_ProcessInOneLook(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		first := succeed(h, host.StepHold, host.StepStop)
+		pid := h.Process(fakehost.Process{Unit: "cron.service", Exe: OldTree + Program})
+		h.Says(take(h, host.StepLook).Failure, "in cron.service")
+		h.EndProcess(pid, "cron.service")
+		second := succeed(h, host.StepRecall)
+		h.Says(second.Started, "has run")
+		fakehost.Equal(h, second.Stop == first.Stop, false)
+	})
+}
+
 func TestOutage_LookWithoutHold(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		FakeAdoption(h)

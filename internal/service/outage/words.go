@@ -180,6 +180,7 @@ func RevertDoubt(o *model.Outage) string {
 
 // StrandedText describes the hosts that stay held after the way back, with the remedy.
 func StrandedText(o *model.Outage) string {
-	return fmt.Sprintf("%s stays stopped on %s, which has never had the old version: the next upgrade starts it there",
+	return fmt.Sprintf("%s stays stopped on %s, which has never had the old version: upgrade again; or release "+
+		"the service there, and adopt the old version",
 		o.Package, natural.List(o.Stranded, 10))
 }

@@ -90,7 +90,11 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	for i, t := range trees {
 		source.Services[i].Debs = debsOf(t, trees)
 		s := source.Services[i]
-		for _, text := range append(hiddenFailureWarnings(s), debVersionWarning(s)) {
+		warnings, err := hiddenFailures(s)
+		if err != nil {
+			return err
+		}
+		for _, text := range append(warnings, debVersionWarning(s)) {
 			if text != "" && o.Warn != nil {
 				o.Warn(text)
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
 )
 
 // This file keeps backup, run and undo from succeeding after a failure of one of their parts.
@@ -26,14 +27,18 @@ func CheckCommand(field, command string) error {
 	return nil
 }
 
-// hiddenFailureWarnings describes the run commands of a service that go on after a failure.
-func hiddenFailureWarnings(s manifest.Service) (all []string) {
+// hiddenFailures describes the run commands of a service that go on after a failure. It refuses one that no check follows.
+func hiddenFailures(s manifest.Service) (warnings []string, err error) {
 	for _, m := range s.Migrations {
-		if err := shell.HiddenFailure(m.Run); err != nil {
-			all = append(all, fmt.Sprintf("the run command of %s: %v", m.Name, err))
+		hidden := shell.HiddenFailure(m.Run)
+		if hidden != nil && m.Check == "" {
+			return nil, model.Problemf(model.Refused, "%s has no check that would notice a failure of its run command: %v", m.Name, hidden)
+		}
+		if hidden != nil {
+			warnings = append(warnings, fmt.Sprintf("the run command of %s: %v", m.Name, hidden))
 		}
 	}
-	return all
+	return warnings, nil
 }
 
 // makeStrict lets the commands that change or copy data end at their first failure. The packed text itself says so,

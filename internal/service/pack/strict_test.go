@@ -14,10 +14,10 @@ import (
 )
 
 // buildCommands builds a package with these commands, and returns its packed manifest.
-func buildCommands(t *testing.T, backup, run, undo string) (m manifest.Manifest, warned string, err error) {
+func buildCommands(t *testing.T, check, backup, run, undo string) (m manifest.Manifest, warned string, err error) {
 	text := "name: shop\nversion: 1.0.0\nunit: shop\nrunning-version: v | w\nhealthy: h\n" +
 		"files: {/opt/shop: strict.go}\nbackup: " + backup +
-		"\nmigrations:\n  - name: a\n    phase: offline\n    check: none\n    run: " + run + "\n    undo: " + undo
+		"\nmigrations:\n  - name: a\n    phase: offline\n    check: " + check + "\n    run: " + run + "\n    undo: " + undo
 	out := filepath.Join(t.TempDir(), "shop.zip")
 	o := Options{Text: []byte(text), Warn: func(text string) { warned += text }}
 	if err := BuildFile(t.Context(), out, "shop.yaml", o); err != nil {
@@ -38,7 +38,7 @@ func buildCommands(t *testing.T, backup, run, undo string) (m manifest.Manifest,
 
 func TestBuild_CommandsEndAtFailure(t *testing.T) {
 	const block = "false; true"
-	m, _, err := buildCommands(t, block, block, block)
+	m, _, err := buildCommands(t, "none", block, block, block)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestBuild_HiddenFailures(t *testing.T) {
 		{"b", "a && b; c", "u", "", "the run command of a: it goes on after a failure"},
 		{"bash -o pipefail -c 'dump | gzip'", "r", "u", "", ""},
 	} {
-		_, warned, err := buildCommands(t, c.backup, c.run, c.undo)
+		_, warned, err := buildCommands(t, "c", c.backup, c.run, c.undo)
 		if (err == nil) != (c.refusal == "") {
 			t.Errorf("%+v: got %v", c, err)
 		} else if err != nil && !strings.Contains(err.Error(), c.refusal) {
@@ -72,5 +72,12 @@ func TestBuild_HiddenFailures(t *testing.T) {
 		if (warned == "") != (c.warning == "") || !strings.Contains(warned, c.warning) {
 			t.Errorf("%+v: the warnings are %q", c, warned)
 		}
+	}
+}
+
+func TestBuild_HiddenFailureWithoutCheck(t *testing.T) {
+	_, _, err := buildCommands(t, "none", "b", "a && b; c", "u")
+	if err == nil || !strings.Contains(err.Error(), "a has no check that would notice") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -63,9 +64,10 @@ func (s Service) describe() (d host.Service, listed bool) {
 	d.Packaged, d.MaxUnavailable = !v.Current.Baseline && !d.Registered, m.MaxUnavailable
 	d.Fronts = m.Fronts
 	d.Held = s.Held(v.Adoption)
-	if d.Held && v.Origin != "" {
-		origin, _ := s.Tree(v.Origin) // without the tree, only its version is unknown
-		d.Hold = model.DataHold{Origin: v.Origin, From: origin.Manifest.Version}
+	if d.Held && !v.Stray {
+		d.Hold.Origin = cmp.Or(v.Origin, d.Image)
+		origin, _ := s.Tree(d.Hold.Origin) // without the tree, only its version is unknown
+		d.Hold.From = origin.Manifest.Version
 	}
 	for _, migration := range m.Migrations {
 		d.Migrations = append(d.Migrations, migration.Name)

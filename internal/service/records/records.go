@@ -82,6 +82,8 @@ type State struct {
 	Stopped    bool             `json:"stopped,omitempty"` // stopped by System.Stop, and not started since
 	// Origin is the image that ran before the last outage. An undo may lead back to it even after a corrected package.
 	Origin string `json:"origin,omitempty"`
+	// Stray is set if the last hold was not that of an outage, so that there is no version to go back to.
+	Stray bool `json:"stray,omitempty"`
 	// Members are the units that the last outage has held.
 	Members unit.Members `json:"members,omitzero"`
 	Stop    Stop         `json:"stop,omitzero"`

@@ -22,7 +22,7 @@ import (
 // This file asks hosts about the data of a service, outside the attempts. All hosts are asked at once, so that no wait
 // grows with their number.
 
-// pathData asks a member for a step of host.Outages that changes nothing.
+// pathData asks a member for a step of host.Outages that leaves the service as it is.
 const pathData = "/service/data"
 
 type dataQuestion struct {
