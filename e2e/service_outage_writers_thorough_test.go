@@ -24,11 +24,15 @@ func TestOutage_OtherWriters(t *testing.T) {
 	breaking := outageStage{inMigrating.name, inMigrating.gate, "breaks"}
 
 	l.step("a timer and a worker are held", func(t *testing.T, l tillLab) {
+		l.on(n2, addFile("/etc/systemd/system/loose.service", "[Service]", "RuntimeDirectory=loose", "ExecStart=/opt/till/till work loose")+
+			"; systemctl daemon-reload; systemctl start loose")
 		_, _, wait := l.shipUntil(breaking, "")
-		l.on(n2, "systemctl start import.timer import worker || true")
+		l.on(n2, "systemctl start import.timer import worker loose || true")
 		l.openGate("migrate")
 		wait(7)
-		l.on(n2, "systemctl is-active import.timer")
+		l.on(n2, "systemctl is-active import.timer; systemctl is-active loose")
+		wantWords(t, l.theseus(0, "system upgrade check"), "also holds and stops import.service, import.timer, loose.service")
+		l.on(n2, "systemctl stop loose")
 	})
 	l.step("a unit is started by hand", func(t *testing.T, l tillLab) {
 		_, _, wait := l.shipUntil(breaking, "")
@@ -37,6 +41,9 @@ func TestOutage_OtherWriters(t *testing.T) {
 		_, out := wait(8)
 		wantWords(t, out, "may have taken writes since the backup (on n2", withConsent)
 		l.wantCount("undo", 0)
+		if out := l.theseus(6, "system upgrade verify"); strings.Contains(out, "not on record") {
+			t.Error("verify does not know the outage")
+		}
 		l.rollBack()
 	})
 	l.step("a writer on another machine", func(t *testing.T, l tillLab) {

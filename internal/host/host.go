@@ -115,6 +115,8 @@ type Place struct {
 type Inspection struct {
 	Companions []string        `json:"companions,omitempty"` // other units that the switch stops and starts
 	Findings   []model.Finding `json:"findings,omitempty"`
+	// OnlyRolling repeats the findings about units that a switch leaves running, and that an outage stops.
+	OnlyRolling []model.Finding `json:"only-rolling,omitempty"`
 }
 
 // Probe is the state of a running service.
@@ -183,8 +185,9 @@ type Result struct {
 	// may have been: Started then says why, and the next stop gets another ID.
 	Stop    string `json:"stop,omitempty"`
 	Started string `json:"started,omitempty"`
-	// Findings are the obstacles to an outage.
+	// Findings are the obstacles to an outage, and Units those that it holds beside the service's own.
 	Findings []model.Finding `json:"findings,omitempty"`
+	Units    []string        `json:"units,omitempty"`
 }
 
 func (in *Inspection) Add(name string, severity model.Severity, what, remedy string) {

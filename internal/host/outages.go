@@ -29,7 +29,7 @@ type OutageStep string
 const (
 	// StepCheck runs the check command of a migration, and sets Result.Pending.
 	StepCheck OutageStep = "check"
-	// StepSurvey finds the obstacles to an outage, and sets Result.Findings. It changes nothing.
+	// StepSurvey finds the obstacles to an outage, and sets Result.Findings and Result.Units. It changes nothing.
 	StepSurvey OutageStep = "survey"
 	// StepHold keeps the service and its companions from starting, also after a reboot. The image is the one to go back to.
 	StepHold OutageStep = "hold"

@@ -56,6 +56,8 @@ func progressText(r Run) string {
 	switch {
 	case r.Status == "staged" && r.Hosts != nil:
 		return "An offline patch is staged. Nothing has changed yet."
+	case r.Status == "staged" && r.haltedInOutage():
+		return r.product() + " " + to + " is staged. An earlier migration is not undone."
 	case r.Status == "staged":
 		return r.product() + " " + to + " is staged. Nothing has changed yet."
 	case r.RollBack == model.BackAsked:

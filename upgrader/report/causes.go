@@ -20,7 +20,8 @@ func causesOf(p ledger.Picture) []runview.Cause {
 	if rollbackOf(up) == model.BackDone {
 		return append(unfinishedCauses(p), strandedCauses(p)...)
 	}
-	if up.Phase == model.PhaseFailed && haltedBeforeUndo(up.Outage) {
+	waits := up.Phase == model.PhaseFailed || up.Phase == model.PhaseStaged
+	if waits && haltedBeforeUndo(up.Outage) {
 		return []runview.Cause{{Kind: runview.CauseOutage}}
 	}
 	goesOn := p.NoLeader == "" && !up.Stop && up.Rollback == "" && !up.Outage.Active()

@@ -225,7 +225,7 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 	}
 	for _, o := range p.ServiceData.Outages {
 		if outage.Unfinished(&o, p.Members) {
-			add(&o, "stage the same or a corrected package; then "+seeWaysOut)
+			add(&o, "with the same or a corrected package staged, "+seeWaysOut)
 		}
 	}
 	for _, up := range p.Runs() {

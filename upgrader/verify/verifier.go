@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
@@ -69,7 +70,10 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if up := p.Record(); up != nil && up.Status() == "working" && !dispatch.Baking(up) {
 		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.StatusHint)
 	}
-	on := newVerification(v, p.Daemon())
+	own := p.Daemon()
+	// A service's run is left out, but its halted outage explains the instances that are held.
+	own.ServiceData.Outages = slices.DeleteFunc(p.Outages(), func(o model.Outage) bool { return !o.Halted })
+	on := newVerification(v, own)
 	on.askAll(ctx)
 	on.probeAll(ctx)
 	on.compareRecords(ctx)

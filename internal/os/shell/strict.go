@@ -231,3 +231,25 @@ func contains[T syntax.Node](root syntax.Node, matches func(T) bool) (found bool
 	})
 	return found
 }
+
+// filters are programs whose exit code says nothing about their input.
+var filters = []string{"cat", "cut", "head", "logger", "sort", "tail", "tee", "tr", "uniq", "wc"}
+
+// LastFilter returns the program at the end of a line, if a pipe leads to it and it succeeds whatever it reads.
+func LastFilter(line string) string {
+	file, err := parse(line)
+	if err != nil || len(file.Stmts) == 0 {
+		return ""
+	}
+	last := file.Stmts[len(file.Stmts)-1]
+	for {
+		c, binary := last.Cmd.(*syntax.BinaryCmd)
+		if !binary {
+			return ""
+		}
+		piped := c.Op == syntax.Pipe || c.Op == syntax.PipeAll
+		if last = c.Y; piped && slices.Contains(filters, programOf(last)) {
+			return programOf(last)
+		}
+	}
+}

@@ -124,6 +124,7 @@ func addOtherUsers(p instance.Prover, in *host.Inspection, now unit.State) {
 			spared = append(spared, other)
 			in.Add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, trace),
 				"give that unit PartOf="+now.Name+", or restart it yourself afterwards")
+			in.OnlyRolling = append(in.OnlyRolling, in.Findings[len(in.Findings)-1])
 		}
 	}
 }

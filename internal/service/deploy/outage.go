@@ -70,7 +70,8 @@ func observe(ctx context.Context, l records.Local, name, image string, order hos
 		return host.Result{}, err
 	}
 	ofCommands, err := commandFindings(ctx, s, v, image, l.Member)
-	return host.Result{Findings: append(sv.findings, ofCommands...)}, err
+	others := slices.DeleteFunc(sv.members.Held, func(name string) bool { return name == sv.members.Own })
+	return host.Result{Findings: append(sv.findings, ofCommands...), Units: others}, err
 }
 
 func checkOutage(s records.Service, v records.View) error {

@@ -42,8 +42,9 @@ func Next(up *model.Upgrade, members map[string]model.Member) model.OutageStage 
 // WayBack returns the first stage on the way back. Until a migration has begun or a new instance has started, the old
 // instances only have to start again.
 func WayBack(o *model.Outage) model.OutageStage {
-	early := []model.OutageStage{model.OutageHolding, model.OutageStopping, model.OutageBackingUp, model.OutageMigrating}
-	if o.Stage == model.OutageReturning || !o.Converted() && slices.Contains(early, o.Stage) {
+	early := []model.OutageStage{model.OutageHolding, model.OutageStopping, model.OutageBackingUp, model.OutageMigrating,
+		model.OutageReturning}
+	if !o.Converted() && slices.Contains(early, o.Stage) {
 		return model.OutageReturning
 	}
 	return model.OutageRecalling
@@ -147,10 +148,13 @@ func Enter(up *model.Upgrade, members map[string]model.Member, to model.OutageSt
 			in.Pending, in.Stopped = true, false
 		}
 	}
-	switch to {
-	case model.OutageTrying:
+	switch {
+	case to == model.OutageTrying:
 		beginAtStart(up)
-	case model.OutageReturning:
+	case to == model.OutageReturning && o.Observed && o.Restored:
+		// The operator may be wrong about the data, so the undo stays possible until the old version is healthy.
+		o.Served = true
+	case to == model.OutageReturning, to == model.OutageReturned && o.Observed:
 		o.Begun, o.Served = nil, false
 		o.Started, o.Unknown = "", false
 	}

@@ -19,6 +19,10 @@ func CheckCommand(field, command string) error {
 	switch field {
 	case "backup", "undo":
 		return shell.HiddenFailure(command)
+	case "check":
+		if filter := shell.LastFilter(command); filter != "" {
+			return fmt.Errorf("its pipe ends with %s, so it succeeds whatever the command before finds: leave that pipe out", filter)
+		}
 	case "run": // its check follows, so the other constructs only get a warning
 		if err := shell.HiddenFailure(command); errors.Is(err, shell.ErrPipe) {
 			return err

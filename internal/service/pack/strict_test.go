@@ -81,3 +81,16 @@ func TestBuild_HiddenFailureWithoutCheck(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestBuild_CheckEndsWithFilter(t *testing.T) {
+	for check, refused := range map[string]bool{
+		"manage migrate --check | tail -1":        true,
+		"cd /opt && manage status 2>&1 | tee log": true,
+		"manage status | sort | grep -q done":     false,
+		"manage status | tail -1 >f && test -s f": false,
+	} {
+		if _, _, err := buildCommands(t, check, "b", "r", "u"); (err != nil) != refused {
+			t.Errorf("%s: got %v", check, err)
+		}
+	}
+}

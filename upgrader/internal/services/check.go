@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -133,7 +134,11 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 	if err != nil {
 		return err
 	}
+	announced := outage.Possible(up) && !up.Options.NoOutage
 	for _, f := range inspection.Findings {
+		if announced && slices.Contains(inspection.OnlyRolling, f) {
+			continue
+		}
 		// Soft findings count only in the checking phase, when the record says which ones the operator has
 		// accepted.
 		unaccepted := f.Severity == model.Soft && up.Phase == model.PhaseChecking && !slices.Contains(up.Options.Ignore, f.Name)

@@ -43,11 +43,18 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	maps.DeleteFunc(members, func(id string, _ model.Member) bool { return !o.Selects(id) && concerned[id].ID == "" })
 	each := make([][]model.Finding, len(up.Archive.Services))
 	var all sync.WaitGroup
+	var ofOutage []model.Finding
+	planOutage := sync.OnceValue(func() (planned *model.Outage) {
+		planned, ofOutage = a.outageFindings(ctx, p, &up, o)
+		return planned
+	})
+	all.Go(func() { planOutage() })
 	for i, b := range up.Archive.Services {
 		all.Go(func() {
 			q := monitor.Question{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: pass.Has(&up, b.Name, manifest.SafeToStop),
 				Within: monitor.CommandLimit}
 			now := a.monitor.Ask(ctx, members, q)
+			dropOnlyRolling(now, planOutage(), b.Name)
 			for _, row := range up.Members {
 				if row.Service == b.Name {
 					each[i] = append(each[i], hostFindings(&up, row, p.Members[row.ID], now, o)...)
@@ -61,12 +68,23 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 			each[i] = append(each[i], executor.HeldUp(p, &up, now.Seen(b.Name))...)
 		})
 	}
-	var ofOutage []model.Finding
-	all.Go(func() { ofOutage = a.outageFindings(ctx, p, &up, o) })
 	all.Wait()
 	found = append(slices.Concat(each...), a.unmet(ctx, p.Members, &up, o)...)
 	found = slices.Concat(found, migrationFindings(p, &up), ofOutage)
 	return slices.Compact(found)
+}
+
+// dropOnlyRolling drops the findings about units that a planned outage stops anyway. planned may be nil.
+func dropOnlyRolling(now monitor.Answers, planned *model.Outage, service string) {
+	for id, answer := range now.ByMember {
+		if in := planned.Instance(id, service); in == nil || in.Spared {
+			continue
+		}
+		answer.Findings = slices.DeleteFunc(answer.Findings, func(f model.Finding) bool {
+			return slices.Contains(answer.OnlyRolling, f)
+		})
+		now.ByMember[id] = answer
+	}
 }
 
 func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now monitor.Answers, o model.Options) (found []model.Finding) {

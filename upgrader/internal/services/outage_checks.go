@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/internal/service/outage"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -109,54 +110,66 @@ func (a *Agent) askData(ctx context.Context, t *executor.Task) error {
 // them again with the manifest's timeout.
 const announceLimit = 12 * time.Second
 
-// outageFindings announces the outage of a run, and returns the obstacles to it. up has the rows of the coming start.
-func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
-	found := append(foreignHolds(p, up), continuationFindings(up)...)
+// outageFindings returns the outage that a run needs, if that is known, with its announcement and its obstacles. up has
+// the rows of the coming start.
+func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	o model.Options) (planned *model.Outage, found []model.Finding) {
+	found = append(foreignHolds(p, up), continuationFindings(up)...)
 	if !rollout.AsksData(up) {
-		return found
+		return nil, found
 	}
-	offline := up.Archive.MigrationsOf(model.Offline)
-	for _, m := range offline {
+	for _, m := range up.Archive.MigrationsOf(model.Offline) {
 		if m.UndoReadsBackup && o.Backup == model.BackupNone {
 			found = append(found, outageFinding(model.Hard, "the undo of "+m.Name+" needs the backup", "leave --no-backup out"))
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, announceLimit)
 	defer cancel()
-	var expandErr error
-	var asking sync.WaitGroup
-	asking.Go(func() { _, expandErr = a.askChecks(ctx, up, p.Members, up.Archive.MigrationsOf(model.Expand), nil) })
-	due, err := a.askChecks(ctx, up, p.Members, offline, nil)
-	asking.Wait()
-	for _, err := range []error{expandErr, err} {
-		if separate, is := errors.AsType[separateError](err); is {
-			return append(found, preflight.Hard(model.FindingMigrations, separate.Error(), separateRemedy))
-		}
-	}
-	if err != nil && ctx.Err() != nil {
-		err = errors.New("the checks take longer than " + rollout.Span(announceLimit))
-	}
-	if step.IsFailure(err) {
-		return append(found, outageFinding(model.Hard, err.Error(), "correct the command or the env file"))
-	}
-	if err != nil {
-		what := fmt.Sprintf("%s will be down if an offline migration has work to do, which is not known yet (%s)",
-			up.Archive.Service, ledger.Brief(err))
-		return append(found, outageFinding(model.Advice, what, ""))
+	due, obstacle := a.askBeforeStart(ctx, up, p.Members)
+	if obstacle != nil {
+		return nil, append(found, *obstacle)
 	}
 	if len(due) == 0 && outage.MayBeRevert(up) {
 		found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
 			What: outage.RevertDoubt(up.Outage), Remedy: toOldCode})
 	}
 	if ids := outage.Outsiders(up, p.Members, due); len(ids) > 0 {
-		return append(found, outageFinding(model.Hard, rollout.OutsidersText(up, ids, p.Members),
+		return nil, append(found, outageFinding(model.Hard, rollout.OutsidersText(up, ids, p.Members),
 			"include every host; remove one that is gone for good with `theseus system ha remove NAME`"))
 	}
-	if planned := outage.Plan(up, p.Members, due); planned != nil {
+	if planned = outage.Plan(up, p.Members, due); planned != nil {
 		found = append(found, announcement(up, planned, p.Members))
 		found = append(found, a.surveyOutage(ctx, planned, p.Members)...)
 	}
-	return found
+	return planned, found
+}
+
+// askBeforeStart returns the offline migrations that have work to do, or a finding that says why that is unknown. The
+// checks of expand are asked beside them. If those are only slow, the run asks them again.
+func (a *Agent) askBeforeStart(ctx context.Context, up *model.Upgrade,
+	members map[string]model.Member) ([]model.Conversion, *model.Finding) {
+	var expandErr error
+	var asking sync.WaitGroup
+	asking.Go(func() { _, expandErr = a.askChecks(ctx, up, members, up.Archive.MigrationsOf(model.Expand), nil) })
+	due, offlineErr := a.askChecks(ctx, up, members, up.Archive.MigrationsOf(model.Offline), nil)
+	asking.Wait()
+	for _, err := range []error{expandErr, offlineErr} {
+		if separate, is := errors.AsType[separateError](err); is {
+			return nil, new(preflight.Hard(model.FindingMigrations, separate.Error(), separateRemedy))
+		}
+		if step.IsFailure(err) {
+			return nil, new(outageFinding(model.Hard, err.Error(), "correct the command or the env file"))
+		}
+	}
+	if offlineErr == nil {
+		return due, nil
+	}
+	why := ledger.Brief(offlineErr)
+	if ctx.Err() != nil {
+		why = "the checks take longer than " + rollout.Span(announceLimit)
+	}
+	what := fmt.Sprintf("%s will be down if an offline migration has work to do, which is not known yet (%s)", up.Archive.Service, why)
+	return nil, new(outageFinding(model.Advice, what, ""))
 }
 
 // surveyOutage returns the hosts' obstacles to an outage. A host that does not answer has a finding of its own, and
@@ -172,6 +185,10 @@ func (a *Agent) surveyOutage(ctx context.Context, o *model.Outage, members map[s
 	for _, answer := range answers {
 		if answer.Failure != "" {
 			answer.Findings = append(answer.Findings, outageFinding(model.Hard, answer.Failure, ""))
+		}
+		if len(answer.Units) > 0 {
+			what := "the outage of " + answer.Service + " also holds and stops " + natural.List(answer.Units, 20)
+			answer.Findings = append(answer.Findings, outageFinding(model.Advice, what, ""))
 		}
 		for _, f := range answer.Findings {
 			f.Member = members[answer.member].Name

@@ -20,6 +20,10 @@ func (w *outageWork) backUp(ctx context.Context, p *outagePart) error {
 	if err != nil {
 		return err
 	}
+	readsIt := func(m model.Migration) bool { return m.Service == p.Service && m.UndoReadsBackup }
+	if made.Empty && slices.ContainsFunc(w.run.Archive.Migrations, readsIt) {
+		return step.Failure("backup has written nothing to $THESEUS_BACKUP, which undo reads: let it write there")
+	}
 	p.result.Backup, p.result.Doubtful = made.Backup, made.Doubtful
 	p.result.Elsewhere = made.Empty
 	p.note = backupText(p.Service, made)

@@ -28,6 +28,8 @@ type outageWorld struct {
 
 	asked   bool     // an operator has asked for a rollback
 	ignored []string // the risks that the operator has accepted
+	// operatorIsWrong excuses the old version on converted data, after --ignore data without a restore.
+	operatorIsWrong bool
 }
 
 // outageInstance is the part of an instance that only the stories of migrations use.

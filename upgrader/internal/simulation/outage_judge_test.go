@@ -52,7 +52,7 @@ func (w *world) stepOutage() {
 		converts := w.atStart && !w.isOld(in) && db.schema != newSchema
 		switch age := time.Since(in.started); {
 		case !in.runs():
-		case in.byHand: // a person has chosen its version
+		case in.byHand, w.operatorIsWrong: // a person has chosen its version
 			w.takeWrite(db, false)
 		case converts && in.flaw == failsStart:
 			db.schema = halfSchema

@@ -179,6 +179,7 @@ func (o *operator) correct() {
 func TestOutage_GoesBackByItself(t *testing.T) {
 	for name, fault := range map[string]func(*operator){
 		"the migration fails": func(o *operator) { o.failures = 1 },
+		"the backup is empty": func(o *operator) { o.fixedPath = true },
 		"a hold fails":        func(o *operator) { o.unholdable = o.members[2] },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -191,7 +192,7 @@ func TestOutage_GoesBackByItself(t *testing.T) {
 				if o.unholdable != nil && o.members[0].instances[0].starts > 0 {
 					o.fail("an instance was stopped, although a hold had failed")
 				}
-				o.unholdable = nil
+				o.unholdable, o.fixedPath = nil, false
 				o.mustTake("unstage")
 				o.correct()
 				o.checkServing(2)

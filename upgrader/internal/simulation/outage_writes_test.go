@@ -140,8 +140,11 @@ func TestOutage_CopyFails(t *testing.T) {
 
 func TestOutage_NoUndoWithoutSoundBackup(t *testing.T) {
 	for way, fault := range map[string]func(*operator){
-		withConsent:                func(o *operator) { o.pipedBackup = true },
-		"rollback --ignore backup": func(o *operator) { o.fixedPath = true },
+		withConsent: func(o *operator) { o.pipedBackup = true },
+		"rollback --ignore backup": func(o *operator) {
+			o.fixedPath = true
+			o.current.migrations[0].UndoReadsBackup = false
+		},
 		"rollback": func(o *operator) {
 			o.current.migrations[0].UndoReadsBackup = false
 			o.current.options.Backup = model.BackupNone
@@ -207,6 +210,23 @@ func TestOutage_OutdatedBackup(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The operator says that the data is restored, and it is not. The old version fails on it.
+func TestOutage_NotRestoredAfterAll(t *testing.T) {
+	playOutage(t, 1, func(o *operator) {
+		o.upgradeAndHold()
+		o.flaws[o.builds(0)[0].Image] = unhealthy
+		o.operatorIsWrong = true
+		o.request("rollback", func(p *process) error { return o.rollBackIgnoring(p, []string{model.IgnoreData}) })
+		o.wait()
+		o.awaitRest()
+		o.checkBack(model.BackFailed)
+		clear(o.flaws)
+		o.mustTake(withConsent)
+		o.operatorIsWrong = false
+		o.checkServing(0)
+	})
 }
 
 func TestOutage_RevertNeedsConsent(t *testing.T) {
