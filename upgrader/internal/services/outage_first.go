@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -48,14 +49,19 @@ func (w *outageWork) awaitFirst(ctx context.Context, p *outagePart) error {
 	if err != nil {
 		return step.FinalIfRefused(err)
 	}
-	return w.Await(ctx, limit, p.Service+" to become healthy", func() (final bool, err error) {
-		r, err := w.Monitor.Probe(ctx, p.Service)
-		if err != nil {
+	var last monitor.Reading
+	err = w.Await(ctx, limit, p.Service+" to become healthy", func() (final bool, err error) {
+		if last, err = w.Monitor.Probe(ctx, p.Service); err != nil {
 			return false, err
 		}
-		if r.Down || r.Crashed {
-			return true, step.Failure("exited at its start: " + r.Reason)
-		}
-		return r.Hopeless(), r.Check(p.Target)
+		return last.Hopeless(), last.Check(p.Target)
 	})
+	switch {
+	case !step.IsFailure(err):
+	case last.Down, last.Crashed:
+		return step.Failure("exited at its start: " + last.Reason)
+	case !last.Hopeless():
+		return step.Failure("not healthy within " + rollout.Span(limit) + ": " + err.Error())
+	}
+	return err
 }
