@@ -60,7 +60,7 @@
 // maintenance. Each run does its work on its own hosts only. It may fail once, after the fault and with a reason.
 //
 // The kind host-outage (outage.go) ships a release with an offline migration, which may fail, or whose build may
-// exit at its start. A job without its hold, or a writer that no host sees, may take a write meanwhile.
+// exit at its start. A job whose hold a person replaces, or a writer that no host sees, may take a write meanwhile.
 // A run that calls a person takes one of the ways out. By the service's own records (lab.Till), no two attempts
 // overlap, no instance runs beside one or on another schema, and no write is lost. After a rollback with consent,
 // and for the unseen writer, a write may be in the named copy instead. In the end all hosts serve one

@@ -29,7 +29,7 @@ type writer string
 
 const (
 	noWriter writer = "no other writer"
-	byHand   writer = "a job without its hold"
+	byHand   writer = "a job whose hold is put back"
 	remote   writer = "a writer on another machine"
 )
 
@@ -69,7 +69,8 @@ func drawOutage(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 
 // writeOf holds the command by which each writer takes its write. The migration runs it, so that it comes in time.
 var writeOf = map[writer]string{
-	byHand: "rm /etc/systemd/system/worker.service.d/theseus-hold-*; $THESEUS_NEW/opt/till/till job",
+	byHand: "cd /etc/systemd/system/worker.service.d; for f in theseus-hold-*; do cp $f new; mv new $f; done; " +
+		"$THESEUS_NEW/opt/till/till job",
 	remote: "$THESEUS_NEW/opt/till/till job",
 }
 
