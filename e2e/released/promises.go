@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// Promises reports whether the release promises to keep a package's exported names compatible. The package
-// path is relative to the module.
-func (r Release) Promises(pkg string) bool {
+// Exports reports whether a package of the release is public, so that the JSON fields of its types are recorded. The
+// package path is relative to the module.
+func (r Release) Exports(pkg string) bool {
 	if r.GoPackages != nil {
 		return slices.Contains(r.GoPackages, pkg)
 	}

@@ -7,8 +7,8 @@ type Release struct {
 	Commit string // the full hash
 	Level  int    // its protocol level
 
-	// GoPackages are the packages whose exported names are promised, relative to the
-	// module. Nil means every package outside cmd, e2e and internal.
+	// GoPackages are the release's public packages, relative to the module.
+	// Nil means every package outside cmd, e2e and internal.
 	GoPackages []string
 }
 

@@ -60,7 +60,7 @@ func check(tool apidiff, releases []released.Release) error {
 			return err
 		}
 		if found := breaks(r, report); len(found) > 0 {
-			failed = append(failed, fmt.Errorf("programs written for release %s would break; keep the old names, deprecated (docs/explanation/guarantees.md):\n%s",
+			failed = append(failed, fmt.Errorf("programs written for release %s would break (docs/explanation/guarantees.md):\n%s",
 				r.Name(), strings.Join(found, "\n")))
 		}
 	}

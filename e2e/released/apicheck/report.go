@@ -8,15 +8,8 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-// levels are the constants that state a protocol or format level. Their values may change.
-var levels = []string{
-	"./store/fsm.Level",
-	"./store/fsm.FirstLevel",
-	"./store/backup.Format",
-	"./store/backupfile.Format",
-	"./upgrader/binary/selfcheck.Version",
-	"./upgrader/binary/sidecar.Version",
-}
+// promised are the package client, and the one that has the types in its signatures.
+var promised = []string{"client", "model"}
 
 // contradictions lists, by release name, the incompatible changes that a later release already made. They are
 // accepted, because the later release takes precedence.
@@ -30,22 +23,6 @@ var contradictions = map[string][]string{
 	},
 }
 
-// harmless are the changes that apidiff reports although no working program notices them.
-var harmless = []string{
-	// These types are now aliases of types in another package.
-	"./store/backup.Record: changed from Record to " + module + "/store/backupfile.Record",
-	"./store/backup.Writer: changed from Writer to " + module + "/store/backupfile.Writer",
-	"./store/backup.NewWriter: changed from " + newWriter + " to " + newWriter,
-	"./store/backup.Read: changed from " + read + " to " + read,
-	"./upgrader/policy.Window: changed from Window to " + module + "/internal/text/window.Window",
-	"./upgrader/policy.ParseWindow: changed from func(string) (Window, error) to func(string) (Window, error)",
-}
-
-const (
-	newWriter = "func(io.Writer, " + module + "/model.BackupHeader) *Writer"
-	read      = "func(io.Reader, func(" + module + "/model.BackupHeader, Record) error) (" + module + "/model.BackupContents, error)"
-)
-
 // packageOf finds the package in a change: "./model.Staged: removed", "package MODULE/model: removed".
 var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module) + `/)([\w/]+)[.:]`)
 
@@ -53,12 +30,11 @@ var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module)
 func breaks(r released.Release, report string) (found []string) {
 	for line := range strings.Lines(report) {
 		change := strings.TrimPrefix(strings.TrimSpace(line), "- ")
-		name, what, _ := strings.Cut(change, ": ")
+		_, what, _ := strings.Cut(change, ": ")
 		pkg := packageOf.FindStringSubmatch(change)
 		switch {
-		case pkg != nil && !r.Promises(pkg[1]):
-		case slices.Contains(levels, name) && strings.HasPrefix(what, "value changed "):
-		case slices.Contains(contradictions[r.Name()], change), slices.Contains(harmless, change), onlyMoved(what):
+		case pkg != nil && !slices.Contains(promised, pkg[1]):
+		case slices.Contains(contradictions[r.Name()], change), onlyMoved(what):
 		default:
 			found = append(found, change)
 		}

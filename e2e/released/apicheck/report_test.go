@@ -13,20 +13,18 @@ func TestBreakingChanges_DependOnRelease(t *testing.T) {
 		change  string
 		breaks  bool
 	}{
-		{all, "./store/fsm.New: removed", true},
-		{some, "./store/fsm.New: removed", false},
+		{all, "./store/fsm.New: removed", false},
+		{all, "./client.New: removed", true},
 		{some, "./model.Staged: removed", true},
-		{some, "package " + module + "/store/backup: removed", true},
+		{some, "package " + module + "/client: removed", true},
 		{some, "package " + module + "/upgrader/jobs: removed", false},
-		{all, "./store/fsm.Level: value changed from 6 to 7", false},
-		{all, "./store/fsm.Level: removed", true},
 		{all, "./model.ProfileLimit: value changed from 1048576 to 1", true},
 		{some, "./model.Backup: old is comparable, new is not", false},
 		{all, "./model.Backup: old is comparable, new is not", true},
-		{all, "./api.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.T", false},
-		{all, "./api.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.U", true},
-		{all, "./api.F: changed from *" + module + "/a.T to *" + module + "/internal/a.T", true},
-		{all, "./api.F: changed from func(T) to func(T)", true},
+		{all, "./client.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.T", false},
+		{all, "./client.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.U", true},
+		{all, "./client.F: changed from *" + module + "/a.T to *" + module + "/internal/a.T", true},
+		{all, "./client.F: changed from func(T) to func(T)", true},
 		{some, "a line in an unknown form", true},
 	} {
 		if found := breaks(c.release, "- "+c.change+"\n"); (len(found) > 0) != c.breaks {

@@ -40,7 +40,7 @@ func (s Surface) addJSONTags(r released.Release, root string) error {
 		for node := range ast.Preorder(file) {
 			if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.IsExported() {
 				declared[path.Base(pkg)+"."+spec.Name.Name] = spec
-				if r.Promises(pkg) {
+				if r.Exports(pkg) {
 					promised[spec] = pkg + "." + spec.Name.Name
 				}
 			}
