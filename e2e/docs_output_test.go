@@ -33,6 +33,9 @@ func masked(line string) string {
 // lines, and in another order, because its progress depends on timing. On the page, "..." stands for any text,
 // and a line that begins with four spaces continues the previous one.
 func missingLines(shown, printed string) (missing []string) {
+	if shown == "" {
+		return nil
+	}
 	var unused []string
 	for line := range strings.Lines(printed) {
 		unused = append(unused, masked(line))
@@ -53,11 +56,16 @@ func missingLines(shown, printed string) (missing []string) {
 	return missing
 }
 
+// longestFold is the most lines of one folded text. Without a limit, the work for an indented JSON document would grow with the
+// cube of its lines.
+const longestFold = 10
+
 // unfolded returns each line joined with one or more of the indented lines below it, since a long text is folded.
 func unfolded(printed string) (all []string) {
 	lines := strings.Split(printed, "\n")
 	for first := range lines {
-		for last := first + 1; last < len(lines) && strings.HasPrefix(lines[last], "  "); last++ {
+		end := min(first+longestFold, len(lines))
+		for last := first + 1; last < end && strings.HasPrefix(lines[last], "  "); last++ {
 			all = append(all, masked(strings.Join(lines[first:last+1], " ")))
 		}
 	}
@@ -86,6 +94,14 @@ func TestDocs_MissingLines(t *testing.T) {
 		if got := missingLines(shown, printed); len(got) != want {
 			t.Errorf("of %q, the lines %q are missing; want %d", shown, got, want)
 		}
+	}
+}
+
+func TestDocs_LongIndentedOutput(t *testing.T) {
+	const lines = 100
+	document := "{\n" + strings.Repeat("  1,\n", lines)
+	if joined := len(unfolded(document)); joined > lines*longestFold {
+		t.Errorf("%d lines were joined in %d ways", lines, joined)
 	}
 }
 
