@@ -89,6 +89,7 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, p.Visit("History"))
 	shows(t, p, "reboot of the hosts", "planned: reboot", "given up by admin")
 	showsOnce(t, p, "its turn was given up")
+	checkHistoryView(t, p)
 
 	check(t, p.Visit("Hosts"))
 	confirm(t, p, "Take n2 out", "reason", "<b>new</b> disk")

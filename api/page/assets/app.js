@@ -51,9 +51,9 @@ function Dashboard({ session }) {
   const [seen, setSeen] = useState({});
   useEffect(() => new Watch(session.client, setSeen).start(), [session]);
   const uploads = useUploads(session.client);
-  const at = useView();
+  const { view: at, item } = useAddress();
   return html`<${Frame} session=${session} seen=${seen} views=${views.filter((view) => !view.role || session.may(view.role))} at=${at}>
-    ${seen.peers && seen.upgrade !== undefined ? html`<${Safely} key=${at.name} view=${at} seen=${seen} session=${session} uploads=${uploads} />` : html`<p class="loading">Waiting for the cluster…</p>`}
+    ${seen.peers && seen.upgrade !== undefined ? html`<${Safely} key=${at.name} view=${at} item=${item} seen=${seen} session=${session} uploads=${uploads} />` : html`<p class="loading">Waiting for the cluster…</p>`}
   <//>`;
 }
 
@@ -79,24 +79,31 @@ function useUploads(client) {
   return { sending, send };
 }
 
-// useView returns the view named in the URL.
-function useView() {
-  const named = () => views.find((view) => [`#/${view.name}`, view.oldLink].includes(location.hash)) ?? views[0];
-  const [view, setView] = useState(named);
+// addressed returns the view that the URL names, and the item after it: #/history/ID names a run.
+function addressed() {
+  const [, link, item] = location.hash.match(/^(#\/\w+)(?:\/([\w-]+))?$/) ?? [];
+  return { view: views.find((view) => link && [`#/${view.name}`, view.oldLink].includes(link)) ?? views[0], item };
+}
+
+function useAddress() {
+  const [address, setAddress] = useState(addressed);
   useEffect(() => {
+    let { view } = addressed();
     const moved = () => {
       if (location.hash === "#main") return;
-      setView(named());
-      document.getElementById("main").focus(); // so that keyboard navigation continues there
+      const next = addressed();
+      setAddress(next);
+      if (next.view !== view) document.getElementById("main").focus(); // so that keyboard navigation continues there
+      view = next.view;
     };
     addEventListener("hashchange", moved);
-    setView(named()); // the links are shown before this runs
+    setAddress(addressed()); // the links are shown before this runs
     return () => removeEventListener("hashchange", moved);
   }, []);
   useEffect(() => {
-    document.title = `${view.title} · Theseus`;
-  }, [view]);
-  return view;
+    document.title = `${address.view.title} · Theseus`;
+  }, [address.view]);
+  return address;
 }
 
 render(html`<${App} />`, document.getElementById("app"));

@@ -4,12 +4,14 @@ import { html, useEffect, useState } from "./html.js";
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
-// Moment shows a time, with UTC in its title. A time that is not today includes its date.
+// momentText formats a Date. One that is not today includes its day.
+export const momentText = (when) => (when.toDateString() === new Date().toDateString() ? clock : day).format(when);
+
+// Moment shows a time, with UTC in its title.
 export function Moment({ at }) {
   const when = new Date(at);
   if (isNaN(when)) return null;
-  const today = when.toDateString() === new Date().toDateString();
-  return html`<time datetime=${when.toISOString()} title=${`${when.toISOString().replace("T", " ").slice(0, 19)} UTC`}>${(today ? clock : day).format(when)}</time>`;
+  return html`<time datetime=${when.toISOString()} title=${`${when.toISOString().replace("T", " ").slice(0, 19)} UTC`}>${momentText(when)}</time>`;
 }
 
 export const zone = clock.resolvedOptions().timeZone;

@@ -2,7 +2,7 @@
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { Icon } from "./icon.js";
-import { Prose } from "./prose.js";
+import { Prose, withShownTimes } from "./prose.js";
 
 const icons = {
   phase: { finished: "check", failed: "cross", reverting: "undo" },
@@ -17,6 +17,9 @@ function iconOf(line) {
 
 // forPeople leaves out the internal steps. An earlier release sends only the stored text.
 export const forPeople = (lines) => lines.map((line) => ({ ...line, text: line.shown ?? line.text })).filter(({ text }) => text);
+
+// textOf returns the text that the reader sees of a line.
+export const textOf = (line) => withShownTimes(`${line.at} ${line.text}`);
 
 export const Transcript = ({ lines }) => html`<ol class="transcript">${lines.map((line, i) => html`
   <li key=${i} class=${iconOf(line)}><${Moment} at=${line.at} /><${Icon} name=${iconOf(line)} /><span><${Prose} text=${line.text} /></span></li>`)}</ol>`;

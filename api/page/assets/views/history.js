@@ -1,6 +1,6 @@
 // Past runs: their outcomes and transcripts.
 import { useDesk } from "../desk.js";
-import { inHostRun, nounOf } from "../hosts.js";
+import { inHostRun, nounOf, shortID } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
@@ -12,7 +12,8 @@ import { Rail } from "../parts/rail.js";
 import { Replay } from "../parts/replay.js";
 import { Summary, summaryOf } from "../parts/summary.js";
 import { Timeline } from "../parts/timeline.js";
-import { forPeople, Transcript } from "../parts/transcript.js";
+import { forPeople, textOf, Transcript } from "../parts/transcript.js";
+import { Unknown } from "../parts/unknown.js";
 import { RunPackages, WorkNotes } from "../parts/work.js";
 import { useRead } from "../read.js";
 import { save } from "../save.js";
@@ -20,11 +21,14 @@ import { stateWord, titleOf } from "../services.js";
 
 const signs = { completed: "check", soaking: "clock", held: "pause", "rolled-back": "undo", stopped: "final", failed: "cross" };
 
-export function History({ seen, session }) {
-  const [chosen, choose] = useState(null);
-  const { data: all } = useRead(session, "system/upgrade/history", 30000, seen.news.transcript);
-  const id = chosen ?? all?.[0]?.id;
+// History shows the run whose whole or short ID is item, or else the last one.
+export function History({ seen, session, item }) {
+  const read = useRead(session, "system/upgrade/history", 30000, seen.news.transcript);
+  const all = read.data;
+  const id = item ? (all?.find((past) => shortID(past.id) === item)?.id ?? item) : all?.[0]?.id;
+  const choose = (run) => location.assign(`#/history/${run}`);
   return html`<header class="headline"><div><h1>History</h1><p>The last upgrades, patches, reboots and restarts, and what clients noticed.</p></div></header>
+    <${Unknown} what="past runs" read=${read} />
     ${all?.length === 0 && html`<p class="note">No runs yet.</p>`}
     ${all?.length > 0 && html`<section class="panel"><table>
       <thead><tr><th>Run</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
@@ -39,14 +43,16 @@ export function History({ seen, session }) {
 function Past({ id, session, news }) {
   const desk = useDesk(session);
   const [only, setOnly] = useState("");
-  const { data: past } = useRead(session, `system/upgrade/history/${id}`, 30000, news);
-  const { data: lines } = useRead(session, `system/upgrade/history/${id}/transcript`, 30000, news);
+  const record = useRead(session, `system/upgrade/history/${id}`, 30000, news);
+  const transcript = useRead(session, `system/upgrade/history/${id}/transcript`, 30000, news);
+  const [past, lines] = [record.data, transcript.data];
+  const unread = html`<${Unknown} what="details of this run" read=${record.problem ? record : transcript} />`;
   const status = useRead(session, `runs/${id}/status`, 30000, news);
-  if (!past || !lines || !(status.data || status.problem)) return null;
+  if (!past || !lines || !(status.data || status.problem)) return unread;
   const params = status.data?.Params;
   const summary = (params?.started === past.started && summaryOf(params)) || summaryOf(past); // the ID may name a later start
   const impacted = past.members.some((member) => member.impact);
-  return html`
+  return html`${unread}
     <${Panel} title=${titleOf(past)}>
       <p><b>${summary.headline}</b></p><${Summary} summary=${summary} session=${session} />
       <${Replay} past=${past} lines=${forPeople(lines)} /><${Timeline} past=${past} lines=${lines} />
@@ -61,7 +67,7 @@ function Past({ id, session, news }) {
       </div>
       <${Panel} title="Transcript" aside=${html`<${Export} past=${past} session=${session} />`}>
         <input type="search" placeholder="Filter, such as n2" aria-label="Filter the transcript" onInput=${(event) => setOnly(event.target.value)} />
-        <${Transcript} lines=${forPeople(lines).filter((line) => `${line.at} ${line.text}`.includes(only))} />
+        <${Transcript} lines=${forPeople(lines).filter((line) => textOf(line).includes(only))} />
       <//>
     </div>`;
 }

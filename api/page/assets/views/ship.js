@@ -88,5 +88,5 @@ function Rest({ session, uploads }) {
   };
   return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
     ${last && html`<p class="note">The last ${last.hosts ? "run" : "upgrade"} was ${articleOf(last)}${titleOf(last)},
-      ${" "}<${Moment} at=${last.ended} />: ${stateWord(last.outcome)}. <a href="#/history">What happened</a></p>`}`;
+      ${" "}<${Moment} at=${last.ended} />: ${stateWord(last.outcome)}. <a href="#/history/${last.id}">What happened</a></p>`}`;
 }
