@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/durable"
 )
 
-// Entry is one line of an index.
+// Entry is one line of an index. Its Path and Link are spelled as by indexed.
 type Entry struct {
 	Path string      `json:"path"` // in the tree: the host path without its leading slash
 	Mode fs.FileMode `json:"mode"`
@@ -150,7 +150,9 @@ func Written(dir, index string) (paths []string, err error) {
 func Changes(dir, index string) ([]Change, error) {
 	var changes []Change
 	known, buffer := map[string]struct{}{}, make([]byte, 128<<10)
+	names := realNames{dir: dir}
 	err := ReadIndex(index, func(want Entry) error {
+		want.Path = names.next(want.Path)
 		known[want.Path] = struct{}{}
 		if IsCache(want.Path) {
 			return nil
@@ -185,7 +187,7 @@ func compare(dir string, want Entry, buffer []byte) (Change, error) {
 		return Change{Path: path, what: "was deleted"}, nil
 	case err != nil:
 		return Change{}, err
-	case got.Mode.Type() != want.Mode.Type() || got.Link != want.Link || got.Size != want.Size:
+	case got.Mode.Type() != want.Mode.Type() || indexed(got.Link) != want.Link || got.Size != want.Size:
 		return changed, nil
 	}
 	if got.Modified != want.Modified || got.Changed != want.Changed {
