@@ -141,6 +141,9 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 	if reasons := compat.Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
 	}
+	if err := checkOrderKnown(p, a); err != nil {
+		return err
+	}
 	if a.Rules != nil && len(a.Rules.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
 		return model.Problemf(model.Refused, "the package of %s uses \"requires.migrations\", which this "+
 			"cluster's protocol level %d does not support: build the package without it, "+
@@ -150,6 +153,23 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {
 			return model.Problemf(model.Refused, "migration %s of the package of %s uses \"stall\" or \"undo\", which this cluster's protocol level %d does not support: build the package without them, or first complete an upgrade that has no such migration",
 				m.Name, a.Version, p.Cluster.Level)
+		}
+	}
+	return nil
+}
+
+// checkOrderKnown refuses a step between two versions of a service that the members of the cluster's protocol level
+// would take for a step back.
+func checkOrderKnown(p ledger.Picture, a model.Archive) error {
+	if p.Cluster.Level >= fsm.WayBackLevel {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
+		for _, in := range p.Members[id].Services {
+			if b := a.Build(in.Service); b != nil && manifest.Reordered(b.Version, in.Version) {
+				return model.Problemf(model.Refused, "this cluster's protocol level %d does not know that %s %s may follow %s: "+
+					"first complete an upgrade of theseusd to this release", p.Cluster.Level, b.Name, b.Version, in.Version)
+			}
 		}
 	}
 	return nil

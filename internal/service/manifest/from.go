@@ -23,7 +23,7 @@ func CheckFrom(from string) error {
 // inRange reports whether a version satisfies the "from" field. Ranges use the syntax of Masterminds/semver,
 // but bounds may also be non-semver versions (see type version).
 func inRange(from string, v version) (allowed bool, err error) {
-	if whole, err := semver.NewConstraint(from); err == nil {
+	if whole, err := semver.NewConstraint(canonicalRange(from)); err == nil {
 		whole.IncludePrerelease = true
 		return whole.Check(v.core()), nil
 	}
@@ -46,7 +46,7 @@ func inRange(from string, v version) (allowed bool, err error) {
 }
 
 func inBound(operator, text string, v version) (bool, error) {
-	if semantic, err := semver.NewConstraint(operator + text); err == nil {
+	if semantic, err := semver.NewConstraint(canonicalRange(operator + text)); err == nil {
 		semantic.IncludePrerelease = true
 		return semantic.Check(v.core()), nil
 	}

@@ -28,7 +28,13 @@ var (
 	earlierVersion = lazyregexp.New(`^v?\d+\.\d+`)
 )
 
-func parseVersion(text string) (v version, ok bool) {
+func parseVersion(text string) (version, bool) {
+	v, ok := splitVersion(text)
+	return v.canonical(), ok
+}
+
+// splitVersion returns the parts of a version as they are written.
+func splitVersion(text string) (v version, ok bool) {
 	if s, err := semver.NewVersion(text); err == nil {
 		return version{numbers: []uint64{s.Major(), s.Minor(), s.Patch()}, pre: s.Prerelease()}, true
 	}
@@ -100,7 +106,7 @@ func SameVersion(a, b string) bool {
 // Lower reports whether version a is lower than b. It is false if either is invalid.
 func Lower(a, b string) bool { return Compare(a, b) < 0 }
 
-// Prerelease reports whether a version comes before its release, as 2.0.0-rc.1 and 17beta2 do.
+// Prerelease reports whether a version comes before its release, as 2.0.0-rc.1, 2.0.0b3 and 17beta2 do.
 func Prerelease(text string) bool {
 	v, _ := parseVersion(text)
 	return v.pre != ""

@@ -86,6 +86,32 @@ func TestCompare_NonSemverVersions(t *testing.T) {
 	}
 }
 
+func TestCompare_Prereleases(t *testing.T) {
+	for _, rising := range [][]string{
+		{"1.9", "2.0.0.dev1", "2.0.0a1", "2.0.0a10", "2.0.0b3", "2.0.0rc1", "2.0.0", "2.0.0.post1", "2.0.1a1"},
+		{"1.0.0-dev9", "1.0.0-dev10", "1.0.0-beta2", "1.0.0-RC1", "1.0.0-rc9", "1.0.0-rc10", "1.0.0-rc.11", "1.0.0"},
+		{"3.0.0.Beta1", "3.0.0.M2", "3.0.0-M10", "3.0.0.CR1", "3.0.0.RC2", "3.0.0-SNAPSHOT", "3.0.0.Final"},
+		{"3.4.0.preview1", "3.4.0-preview2", "3.4.0.rc1", "3.4.0"},
+		{"1.1.1", "1.1.1a", "1.1.1b", "1.1.1c", "1.1.1m", "1.1.1w"},
+		{"1.2.3-9-gf00", "1.2.3-10-gabc"},
+		{"1.0.0-alpha", "1.0.0-alpha.1", "1.0.0-alpha.beta", "1.0.0-beta", "1.0.0-beta.2", "1.0.0-beta.11"},
+	} {
+		for i, a := range rising {
+			for j, b := range rising {
+				if Lower(a, b) != (i < j) || SameVersion(a, b) != (i == j) {
+					t.Errorf("%s and %s: %d", a, b, Compare(a, b))
+				}
+			}
+		}
+	}
+	if !SameVersion("2.0.0b3", "2.0.0-beta.3") || !SameVersion("2.0.0rc1", "2.0.0-RC1") {
+		t.Error("the spelling of a prerelease must not count")
+	}
+	if !Prerelease("5.0a1") || Prerelease("3.3a") {
+		t.Error("a letter makes a prerelease only with a number after it")
+	}
+}
+
 func TestFrom_NonSemverVersions(t *testing.T) {
 	for _, c := range []struct{ from, in, out string }{
 		{">= 1.2.0.4, < 1.3", "1.2.0.4", "1.2.0.3"},
@@ -96,6 +122,10 @@ func TestFrom_NonSemverVersions(t *testing.T) {
 		{">= 1:10.11.18", "10.11.18", "10.11.17"},
 		{">= 10.11", "1:10.11.18", "1:10.6.1"},
 		{"41 - 42", "41", "40"},
+		{">= 2.0.0-rc9", "2.0.0-rc10", "2.0.0-rc8"},
+		{"~2.0.0-rc9", "2.0.0rc10", "2.0.0b10"},
+		{">= 2.0.0b3, < 2.1", "2.0.0", "2.0.0a4"},
+		{">= 2.0", "2.0.0", "2.0.0b3"},
 	} {
 		if in, out := MayFollow("99", c.from, c.in), MayFollow("99", c.from, c.out); in != nil || out == nil || !strings.Contains(out.Error(), "may only follow") {
 			t.Errorf("%+v: %v and %v", c, in, out)
@@ -108,7 +138,7 @@ func TestFrom_NonSemverVersions(t *testing.T) {
 	}
 }
 
-// Semantic versions keep their order, and all other versions sort consistently among them.
+// Semantic versions without a prerelease keep their order, and all other versions sort consistently among them.
 func FuzzCompare(f *testing.F) {
 	f.Add("1.0.0-rc.1", "v1.0+x", ">= 1.0.0.1")
 	f.Add("9.2p1", "1:9.2.0.4~rc1", "9.x || 1 - 2p1")
@@ -116,7 +146,9 @@ func FuzzCompare(f *testing.F) {
 		_ = MayFollow(a, from, b) // must not panic
 		one, errA := semver.NewVersion(a)
 		other, errB := semver.NewVersion(b)
-		if errA == nil && errB == nil && Compare(a, b) != one.Compare(other) || Lower(a, b) && Lower(b, a) {
+		plain := errA == nil && errB == nil && one.Prerelease()+other.Prerelease() == ""
+		misplaced := plain && Compare(a, b) != one.Compare(other)
+		if misplaced || Compare(a, b) != -Compare(b, a) {
 			t.Errorf("%q and %q: %d", a, b, Compare(a, b))
 		}
 	})
