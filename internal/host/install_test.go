@@ -24,6 +24,54 @@ func foreignProgram() string {
 	return b.String()
 }
 
+func TestInstall_PathKeepsItsType(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	before := f.files()
+	for want, pkg := range map[string]string{
+		"has a file at /usr/lib/app, where this host has a directory": f.buildWith("1.1.0", func(dir string) []string {
+			f.check(os.RemoveAll(dir + Library))
+			f.write(dir+Library, "an archive")
+			return nil
+		}),
+		"has a directory at /usr/bin/app, where this host has a file": f.buildWith("1.1.0", func(dir string) []string {
+			f.check(os.Remove(dir + Program))
+			f.write(dir+Program+"/app", "a program")
+			return nil
+		}),
+	} {
+		f.wantProblem(f.install(pkg), model.Refused, want)
+		if after := f.files(); !slices.Equal(before, after) {
+			t.Fatalf("%s: files before: %v\nafter: %v", want, before, after)
+		}
+	}
+}
+
+// An earlier root helper may have unpacked such a tree.
+func TestSwitch_PathKeepsItsType(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	image := f.stage("1.1.0")
+	library := records.Service{Root: f.root, Name: "app"}.TreeDir(image) + Library
+	f.check(os.RemoveAll(library))
+	f.write(library, "an archive")
+	_, err := f.Switch(f.Context(), "app", image)
+	f.wantProblem(err, model.Refused, "has a file at /usr/lib/app")
+	f.wantRunning("1.0.0")
+}
+
+func TestSwitch_RestoresReplacedDirectory(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	broken := f.stage("1.1.0")
+	f.switchTo(broken)
+	library := records.Service{Root: f.root, Name: "app"}.TreeDir(broken) + Library
+	f.check(os.RemoveAll(library))
+	f.write(library, "an archive")
+	f.switchTo(f.stage("1.1.1"))
+	f.wantRunning("1.1.1")
+}
+
 func TestInstall_Refusals(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)

@@ -242,6 +242,9 @@ func (in installation) unpack(ctx context.Context, p *staging.Package) error {
 	if err := tree.Unpack(ctx, r, ScratchTree(in.Service), in.layout()); err != nil {
 		return fmt.Errorf("unpack %s %s: %w", in.Name, in.next.Manifest.Version, err)
 	}
+	if err := in.KeepsTypes(in.View, ScratchTree(in.Service), in.next.Manifest); err != nil {
+		return err
+	}
 	if err := errors.Join(in.keepsPackages(), in.keepOutwardLinks()); err != nil {
 		return err
 	}

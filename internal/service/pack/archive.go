@@ -23,7 +23,7 @@ const (
 	maxLinks    = 40 // followed for one path, as in Linux
 )
 
-// archive is an unpacked .deb or .tar.gz. The content of its files is in one unlinked
+// archive is an unpacked source archive. The content of its files is in one unlinked
 // temporary file, so that no name from the archive reaches the file system.
 type archive struct {
 	nodes map[string]node // by clean relative path; "." is the root
@@ -39,25 +39,19 @@ var impliedDir = node{mode: fs.ModeDir | 0o755}
 
 func readArchive(ctx context.Context, file string) (*archive, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return nil, errors.New("it is not a regular file: name a .deb or a .tar.gz")
+		return nil, errors.New("it is not a regular file: name " + formatNames)
 	}
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	a := &archive{nodes: map[string]node{".": impliedDir}, privacy: newPrivacy()}
-	data, err := a.openTar(f)
-	if err != nil {
-		return nil, unpackError(err)
-	}
-	defer data.Close()
 	spool, err := os.CreateTemp("", "theseus-pack-")
 	if err != nil {
 		return nil, unpackError(err)
 	}
-	a.spool = spool
-	if err := errors.Join(os.Remove(spool.Name()), a.read(cancelable{ctx, data})); err != nil {
+	a := &archive{nodes: map[string]node{".": impliedDir}, spool: spool, privacy: newPrivacy()}
+	if err := errors.Join(os.Remove(spool.Name()), a.unpack(ctx, f)); err != nil {
 		spool.Close()
 		return nil, err
 	}
@@ -69,18 +63,15 @@ func unpackError(err error) error {
 	if disk, ok := errors.AsType[*fs.PathError](err); ok && disk.Op != "read" {
 		return fmt.Errorf("%w: set TMPDIR to a directory with enough space for the unpacked archive", err)
 	}
-	return fmt.Errorf("it cannot be unpacked (%w): download it again", err)
+	return fmt.Errorf("it cannot be unpacked (%w): download it again, or unpack it and name the directory", err)
 }
 
-func (a *archive) read(data io.Reader) error {
+func (a *archive) readTar(data io.Reader) error {
 	in, buf := tar.NewReader(data), make([]byte, 256<<10)
 	for {
 		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			// Read on to the end, because the compression's checksum comes after the end of the tar.
-			if _, err = io.Copy(io.Discard, data); err == nil {
-				return nil
-			}
+			return nil
 		}
 		if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
 			return unpackError(err)
@@ -189,7 +180,9 @@ func (a *archive) resolve(name string) (string, error) {
 		case !found && links > 0:
 			return "", fmt.Errorf("%[1]s is a link to %[2]q, which is not in the archive: name the archive that has the target, as in OTHER.deb:%[2]s", name, path.Join(next, path.Join(rest...)))
 		case !found:
-			return "", fmt.Errorf("the archive contains no %s%s: write the path inside the archive after a colon, as in ARCHIVE:PATH", name, a.suggestSimilar(name))
+			return "", fmt.Errorf("the archive contains no %s%s: write the path inside the archive after a colon, "+
+				"as in ARCHIVE:PATH; ARCHIVE:. is all of it. To pack the archive itself, give it the ending of the host path",
+				name, a.suggestSimilar(name))
 		case n.mode&fs.ModeSymlink == 0:
 			at = next
 			continue

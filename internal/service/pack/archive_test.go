@@ -2,10 +2,13 @@ package pack
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -94,6 +97,94 @@ func TestBuild_TarGz(t *testing.T) {
 	p.wantTree("app 755 program", "srv/ 755", "srv/app-v1/ 755", "srv/app-v1/run 755 program")
 }
 
+// bzip2Tar is a tar with the executable app/run, made by GNU tar and bzip2. Go has no encoder for that format.
+const bzip2Tar = "" +
+	"\x42\x5a\x68\x39\x31\x41\x59\x26\x53\x59\x98\xfc\xb9\xf4\x00\x00\x2a\xdb\x80\xc9\x80\x40\x00\xf6\x80\x00\x20" +
+	"\x60\x83\xde\x00\x04\x18\x20\x00\x54\x50\xd0\x00\x00\x69\xa0\x92\xa6\x09\x93\x4d\x0f\x50\xd0\x0d\x8c\xbe\x46" +
+	"\xf1\x10\x67\x69\x9a\x56\x92\x41\x80\x52\xef\xbb\xe0\x92\x68\x21\xcd\x36\xab\xb6\x8c\x96\x44\x3d\xe7\x97\x50" +
+	"\x24\x78\x05\x84\xd2\x91\xcf\xf1\x77\x24\x53\x85\x09\x09\x8f\xcb\x9f\x40"
+
+// zipEntry is a file of a zip. Without a mode, it is written as on Windows.
+type zipEntry struct {
+	name, content string
+	mode          fs.FileMode
+}
+
+func zipOf(t testing.TB, entries ...zipEntry) string {
+	var packed bytes.Buffer
+	w := zip.NewWriter(&packed)
+	for _, e := range entries {
+		h := &zip.FileHeader{Name: e.name, Method: zip.Deflate}
+		if e.mode != 0 {
+			h.SetMode(e.mode)
+		}
+		file, err := w.CreateHeader(h)
+		check(t, err)
+		_, err = io.WriteString(file, e.content)
+		check(t, err)
+	}
+	check(t, w.Close())
+	return packed.String()
+}
+
+func TestBuild_ArchiveFormats(t *testing.T) {
+	plain := tarOf(t, "app/run=program")
+	zipped := zipOf(t, zipEntry{"app/run", "program", 0o755})
+	for name, content := range map[string]string{
+		"a.tar": plain, "a.tar.bz2": bzip2Tar, "a.tbz2": bzip2Tar, "a.zip": zipped, "A.ZIP": zipped,
+		"a.tar.xz": compress(t, ".xz", plain), "a.txz": compress(t, ".xz", plain),
+		"a.tar.zst": compress(t, ".zst", plain), "unpacked-by-a-browser.tar.gz": plain,
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t, "/app: "+name, "/run: "+name+":*/run")
+			p.write(name, content, 0o644)
+			p.wantTree("app/ 755", "app/run 755 program", "run 755 program")
+		})
+	}
+}
+
+func TestBuild_ArchiveAsFile(t *testing.T) {
+	p := newProject(t, "/image.tar: v2.tar", "/plugin.zip: V2.ZIP")
+	p.write("v2.tar", "image", 0o644)
+	p.write("V2.ZIP", "plugin", 0o644)
+	p.wantTree("image.tar 644 image", "plugin.zip 644 plugin")
+}
+
+func TestBuild_ZipFromMacOS(t *testing.T) {
+	p := newProject(t, "/app: a.zip:*")
+	p.write("a.zip", zipOf(t, zipEntry{"v2/run", "program", 0o755}, zipEntry{"v2/sourced", "#!/bin/sh", 0o644},
+		zipEntry{"v2/link", "run", fs.ModeSymlink | 0o777}, zipEntry{"__MACOSX/v2/._run", "attributes", 0o644}), 0o644)
+	p.wantTree("app/ 755", "app/link 777 run", "app/run 755 program", "app/sourced 644 #!/bin/sh")
+}
+
+func TestBuild_ZipFromWindows(t *testing.T) {
+	p := newProject(t, "/app: a.zip:.")
+	p.write("a.zip", zipOf(t, zipEntry{name: "bin/"}, zipEntry{name: `bin\run`, content: "#!/bin/sh"},
+		zipEntry{name: `empty\`}, zipEntry{name: "readme", content: "text"}), 0o644)
+	p.wantTree("app/ 755", "app/bin/ 755", "app/bin/run 755 #!/bin/sh", "app/empty/ 755", "app/readme 644 text")
+}
+
+func TestBuild_DamagedArchives(t *testing.T) {
+	zipped := zipOf(t, zipEntry{"app/run", "program", 0o755})
+	encrypted := []byte(zipped)
+	encrypted[strings.Index(zipped, "PK\x01\x02")+8] |= 1 // the flags in the central directory
+	for name, c := range map[string]struct{ content, want string }{
+		"cut.zip":       {zipped[:len(zipped)-30], "cannot be unpacked"},
+		"cut.tar.bz2":   {bzip2Tar[:len(bzip2Tar)-4], "cannot be unpacked"},
+		"cut.tar":       {tarOf(t, "app/a=1", "app/b=2")[:1024], "unexpected EOF"},
+		"empty.tar":     {"", `begins with ""`},
+		"encrypted.zip": {string(encrypted), "is encrypted"},
+		"escape.zip":    {zipOf(t, zipEntry{name: `..\app`}), "leads out of the archive"},
+		"flat.zip":      {zipOf(t, zipEntry{name: "run"}), "ARCHIVE:. is all of it"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t, "/app: "+name)
+			p.write(name, c.content, 0o644)
+			p.wantRefusal(c.want)
+		})
+	}
+}
+
 func TestBuild_ArchiveRefusals(t *testing.T) {
 	good := debOf(t, ".xz", "x/a=1", "y/a=2", "dangling->x/b", "loop->loop", "dev/null")
 	flipped := []byte(compress(t, ".gz", tarOf(t, "app=1")))
@@ -111,14 +202,34 @@ func TestBuild_ArchiveRefusals(t *testing.T) {
 		"cut.deb":                  "cannot be unpacked",
 		"flipped.tgz":              "invalid checksum",
 		"page.deb":                 `begins with "<html>"`,
-		"old.deb":                  `compressed as ".bz2"`,
+		"old.deb":                  `compressed as ".lzma"`,
 		"escape.deb":               `"../app" leads out of the archive`,
 	} {
 		p := newProject(t, "/app: "+source)
 		for name, content := range map[string]string{"good.deb": good, "good2.deb": good, "cut.deb": good[:len(good)-60], "flipped.tgz": string(flipped),
-			"page.deb": "<html>", "old.deb": debOf(t, ".bz2"), "escape.deb": debOf(t, "", "../app=1")} {
+			"page.deb": "<html>", "old.deb": debOf(t, ".lzma"), "escape.deb": debOf(t, "", "../app=1")} {
 			p.write(name, content, 0o644)
 		}
 		p.wantRefusal(want)
 	}
+}
+
+func FuzzReadArchive(f *testing.F) {
+	f.Add(zipOf(f, zipEntry{"a/link", "b", fs.ModeSymlink | 0o777}, zipEntry{name: `a\b`, content: "#!"}))
+	f.Add(tarOf(f, "a/b=1", "c=>a/b"))
+	f.Add(bzip2Tar)
+	f.Fuzz(func(t *testing.T, content string) {
+		p := newProject(t)
+		p.write("source", content, 0o644)
+		a, err := readArchive(t.Context(), p.path("source"))
+		if err != nil {
+			return
+		}
+		defer a.spool.Close()
+		for name := range a.nodes {
+			if !filepath.IsLocal(name) {
+				t.Errorf("accepted %q", name)
+			}
+		}
+	})
 }

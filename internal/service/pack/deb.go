@@ -2,15 +2,12 @@ package pack
 
 import (
 	"bufio"
-	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strconv"
 	"strings"
-
-	"github.com/klauspost/compress/zstd"
-	"github.com/ulikunitz/xz"
 
 	"github.com/theseusd/theseus/internal/os/deb"
 )
@@ -21,27 +18,14 @@ const (
 	arHeaderSize = 60
 )
 
-// openTar returns the tar of a .tar.gz, or the data tar of a .deb. It tells them apart by content.
-func (a *archive) openTar(r io.Reader) (io.ReadCloser, error) {
-	in := bufio.NewReaderSize(r, 64<<10)
-	magic, _ := in.Peek(len(arMagic))
-	switch {
-	case string(magic) == arMagic:
-		return a.openDebData(in)
-	case strings.HasPrefix(string(magic), "\x1f\x8b"):
-		return gzip.NewReader(in)
-	}
-	return nil, fmt.Errorf("neither a .deb nor a .tar.gz begins with %q, as this file does", magic)
-}
-
-// openDebData reads the control file, and opens the data.
-func (a *archive) openDebData(in *bufio.Reader) (io.ReadCloser, error) {
+// readDeb reads the control file and the data of a deb.
+func (a *archive) readDeb(ctx context.Context, in *bufio.Reader) error {
 	control, data, compression, err := findDebData(in)
 	if err != nil {
-		return nil, err
+		return unpackError(err)
 	}
 	a.control = control
-	return decompress(bufio.NewReader(data), compression)
+	return a.readCompressedTar(ctx, bufio.NewReader(data), compression)
 }
 
 // findDebData reads a deb up to its compressed data, which follows the control file.
@@ -74,23 +58,4 @@ func findDebData(in *bufio.Reader) (control deb.Package, data *io.LimitedReader,
 		}
 		skip = member.N + size%2
 	}
-}
-
-func decompress(r io.Reader, suffix string) (io.ReadCloser, error) {
-	switch suffix {
-	case "":
-		return io.NopCloser(r), nil
-	case ".gz":
-		return gzip.NewReader(r)
-	case ".xz":
-		data, err := xz.NewReader(r)
-		return io.NopCloser(data), err
-	case ".zst":
-		data, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1))
-		if err != nil {
-			return nil, err
-		}
-		return data.IOReadCloser(), nil
-	}
-	return nil, fmt.Errorf("its data is compressed as %q; only xz, zstd and gzip are supported", suffix)
 }

@@ -14,8 +14,6 @@ import (
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var archiveSuffixes = []string{".deb", ".tar.gz", ".tgz"}
-
 // sources resolves the values of the files field. It unpacks each archive once.
 type sources struct {
 	dir      string              // of the manifest
@@ -73,22 +71,6 @@ func (s *sources) resolve(file string) string {
 	return filepath.Join(s.dir, file)
 }
 
-// splitArchive splits ARCHIVE[:PATH]. PATH defaults to the host path, unless that is itself the
-// name of such an archive: then the source is an ordinary file.
-func splitArchive(origin, name string) (pattern, inside string, isArchive bool) {
-	for _, suffix := range archiveSuffixes {
-		if before, after, found := strings.Cut(origin, suffix+":"); found {
-			return before + suffix, after, true
-		}
-	}
-	for _, suffix := range archiveSuffixes {
-		if strings.HasSuffix(origin, suffix) && !strings.HasSuffix(name, suffix) {
-			return origin, name, true
-		}
-	}
-	return "", "", false
-}
-
 // epoch matches a Debian epoch such as "1:", which may be present in only one of $VERSION and a file's name.
 var epoch = lazyregexp.New(`\d+(:|%3a)`)
 
@@ -130,7 +112,7 @@ func matchOne(pattern string) (string, error) {
 func (s *sources) collectLocal(t *tree, name, source string) error {
 	root, err := filepath.EvalSymlinks(source)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s does not exist: name a file, a directory, a .deb or a .tar.gz, relative to the manifest", source)
+		return fmt.Errorf("%s does not exist: name a file, a directory or an archive, relative to the manifest", source)
 	}
 	if err != nil {
 		return err

@@ -12,10 +12,8 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -75,7 +73,7 @@ func (t *tree) add(name string, n node) error {
 
 // measure reads the tree once, for its platform and for the size and digest of its tar.
 func (t *tree) measure(ctx context.Context) error {
-	var first string
+	var built builds
 	var keys keyFinder
 	sum, size := sha256.New(), new(byteCount)
 	err := t.write(ctx, io.MultiWriter(sum, size), func(name string, chunk []byte, atStart bool) error {
@@ -85,34 +83,17 @@ func (t *tree) measure(ctx context.Context) error {
 		if keys.found(chunk) {
 			return errHoldsKey("/" + name)
 		}
-		if !atStart {
-			return nil
+		if atStart {
+			built.add("/"+name, platformOf(chunk))
 		}
-		platform := platformOf(chunk[:min(len(chunk), 64)])
-		switch {
-		case platform == "" || platform == t.platform:
-			return nil
-		case t.platform != "":
-			return fmt.Errorf("/%s is built for %s, but /%s for %s: build one package for each platform", name, platform, first, t.platform)
-		}
-		t.platform, first = platform, name
 		return nil
 	})
+	if err != nil {
+		return err
+	}
 	t.size, t.digest = int64(*size), [sha256.Size]byte(sum.Sum(nil))
+	t.platform, err = built.platform()
 	return err
-}
-
-// platformOf returns the platform of an ELF file that begins with head. It returns "" for other files, and
-// for ELF machine types that are not hosts, such as BPF or firmware.
-func platformOf(head []byte) string {
-	if !strings.HasPrefix(string(head), "\x7fELF") {
-		return ""
-	}
-	var f buildstamp.Finder
-	if _, err := f.Write(head); err != nil || strings.ToLower(f.Platform()) != f.Platform() {
-		return ""
-	}
-	return f.Platform()
 }
 
 // pack writes the tree into a package. The tree must not have changed since measure.

@@ -354,7 +354,32 @@ func (s Service) Reachable(v View, image string) (Tree, error) {
 	case image == v.Kept:
 		return t, s.admits(v.Adoption, t.Manifest)
 	}
-	return t, s.MayFollow(v, image, t.Manifest)
+	if err := s.MayFollow(v, image, t.Manifest); err != nil {
+		return t, err
+	}
+	return t, s.KeepsTypes(v, s.TreeDir(image), t.Manifest)
+}
+
+// KeepsTypes refuses the tree in dir if it turns an adopted directory into a file, or the reverse. No unit could
+// start from it.
+func (s Service) KeepsTypes(v View, dir string, m manifest.Service) error {
+	for _, path := range m.Paths {
+		now, next := s.TreeDir(v.Current.Image)+path, dir+path
+		if !disk.Exists(now) || disk.IsLink(now) || disk.IsDir(now) == disk.IsDir(next) {
+			continue
+		}
+		if disk.IsDir(now) {
+			return host.Refused("%s %s has a file at %s, where this host has a directory: if its source is an archive, "+
+				"unpack that, name the directory in the manifest, and build the package again", s.Name, m.Version, path)
+		}
+		// An earlier release may have replaced the directory. The corrected package must be able to follow.
+		repairs := v.Kept != "" && disk.IsDir(s.TreeDir(v.Kept)+path)
+		if !repairs {
+			return host.Refused("%s %s has a directory at %s, where this host has a file: name a file as its source, "+
+				"as in ARCHIVE:PATH, and build the package again", s.Name, m.Version, path)
+		}
+	}
+	return nil
 }
 
 func (s Service) Backups() string { return s.Root + BackupsDir + "/" + s.Name }
