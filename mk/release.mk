@@ -37,14 +37,24 @@ repository     = $(BIN)/apt-repository
 apt-repository = APT_KEY='$(APT_KEY)' APT_URL='$(APT_URL)' VERSION='$(VERSION)' ARCHES='$(arches)' SOURCE_DATE_EPOCH=$(time) NFPM='$(NFPM)' \
 	deploy/package/apt-repository
 
+# The table of migrations gives each package those that it brings, and those that it requires.
+MIGRATIONS         ?= deploy/package/migrations.txt
+MIGRATION_PROGRAMS ?= ./cmd/migrations
+read-migrations = awk -v version='$(VERSION)' $(1) -f deploy/package/migrations.awk '$(MIGRATIONS)'
+brought         = $(shell $(call read-migrations,-v names=1))
+manifest        = $(BIN)/manifest.yaml
+platform-flags  = --bin $(system)/$(1)=$(call binaries,$(1)) $(if $(brought),--migrations $(system)/$(1)=$(call binaries,$(1))/migrations)
+
 publish:
 ifneq ($(APT_KEY)$(APT_URL),)
 	@$(apt-repository) check
 endif
+	$(call read-migrations) >$(manifest)
+	$(foreach arch,$(arches),$(foreach migration,$(brought),$(call migration-program,$(migration),$(arch))))
 	rm -rf $(published) $(repository)
 	mkdir $(published)
 	$(foreach arch,$(arches),$(call package,deb,$(arch))$(call package,rpm,$(arch))$(call tarball,$(arch)))
-	$(BIN)/theseus package build --version $(VERSION) $(foreach arch,$(arches),--bin $(system)/$(arch)=$(call binaries,$(arch))) \
+	$(BIN)/theseus package build --version $(VERSION) --manifest $(manifest) $(foreach arch,$(arches),$(call platform-flags,$(arch))) \
 		--installers $(published) $(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
 	$(foreach arch,$(arches),$(call platform-zip,$(arch)))
 	$(if $(SBOM),$(foreach arch,$(arches),$(call sbom,theseus,$(arch))$(call sbom,theseusd,$(arch))),@echo "no SBOM is written: SBOM is empty")
@@ -72,9 +82,14 @@ tar --create --use-compress-program='gzip -n' --file=$(published)/$(call name,th
 
 endef
 
+define migration-program
+GOARCH=$(2) $(GO) build -ldflags '-s -w' -o $(call binaries,$(2))/migrations/$(1) $(MIGRATION_PROGRAMS)/$(1)
+
+endef
+
 # The package for a cluster of one platform.
 define platform-zip
-$(BIN)/theseus package build --version $(VERSION) --bin $(system)/$(1)=$(call binaries,$(1)) --compress \
+$(BIN)/theseus package build --version $(VERSION) --manifest $(manifest) $(call platform-flags,$(1)) --compress \
 	--installers $(published) $(KEY:%=--key '%') -o $(published)/$(call name,theseus,$(1)).zip
 
 endef
