@@ -59,6 +59,7 @@ const (
 	FindingDiffers      = "differs"      // members hold different records
 	FindingIssue        = "issue"        // an entry in the cluster's list of issues
 	FindingMigrations   = "migrations"   // the data lacks a migration that its version needs
+	FindingMigrating    = "migrating"    // a migration of Theseus's own data is under way
 	FindingUnhealthy    = "unhealthy"    // an instance of a service is not healthy
 	FindingDrift        = "drift"        // an instance differs from its package
 	FindingLeader       = "leader"       // a service has more than one leader

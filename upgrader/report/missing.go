@@ -38,6 +38,28 @@ func missingMigrations(p ledger.Picture) []model.Finding {
 	return all
 }
 
+// MigrationsUnderWay returns a finding for each migration that a finished upgrade is converting the data with, or is
+// about to. A contract migration is not due before the completion, and a task converts no data.
+func MigrationsUnderWay(p ledger.Picture) (all []model.Finding) {
+	p = p.Daemon()
+	up := WithData(p)
+	if up == nil || up.Phase != model.PhaseFinished {
+		return nil
+	}
+	due := []model.MigrationPhase{model.Expand, model.Migrate}
+	if up.Completed {
+		due = append(due, model.Contract)
+	}
+	for _, name := range rollout.Unfinished(up, due...) {
+		if willRun(p, name) { // missingMigrations has the others
+			all = append(all, model.Finding{Name: model.FindingMigrating,
+				What:   fmt.Sprintf("the migration %s of %s has not finished", name, up.Archive.Version),
+				Remedy: "`theseus system upgrade progress` shows whether it runs or is paused"})
+		}
+	}
+	return all
+}
+
 // MigrationNotes describes the converted data that an upgrade has left behind, and that the running version must be
 // able to read.
 func MigrationNotes(p ledger.Picture) (notes []string) {

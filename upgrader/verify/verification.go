@@ -41,6 +41,9 @@ func newVerification(by *Verifier, p ledger.Picture) *verification {
 		v.report.Notes = append(v.report.Notes, fmt.Sprintf("the upgrade to %s is not completed: the cluster version is %s, and %s", v.report.Version, v.report.Cluster, back))
 	}
 	v.report.Notes = append(v.report.Notes, report.MigrationNotes(p)...)
+	for _, f := range report.MigrationsUnderWay(p) {
+		v.addFinding(f)
+	}
 	for _, m := range p.Members {
 		v.rows[m.ID] = &model.VerifyMember{ID: m.ID, Name: m.Name, Observer: m.Observer, Version: m.Version, Image: m.Image}
 	}

@@ -1,12 +1,14 @@
 package verify
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // idleCluster returns a cluster with no upgrade.
@@ -16,6 +18,27 @@ func idleCluster(ids ...string) ledger.Picture {
 		p.Members[id] = model.Member{ID: id, Name: "name-of-" + id, Version: "1.0.0", Image: "sha256:new", Platform: "linux/amd64"}
 	}
 	return p
+}
+
+func TestVerification_MigrationUnderWay(t *testing.T) {
+	for name, c := range map[string]struct {
+		migrated  []string
+		completed bool
+		want      string // the migration of the finding
+	}{
+		"in the background":         {migrated: []string{sample.Index}, want: sample.Form},
+		"contract is not due":       {migrated: []string{sample.Index, sample.Form}},
+		"contract after completion": {migrated: []string{sample.Index, sample.Form}, completed: true, want: sample.Tidy},
+		"all done":                  {migrated: []string{sample.Index, sample.Form, sample.Tidy}, completed: true},
+	} {
+		p := idleCluster()
+		p.Upgrade = sample.Bringing(model.PhaseFinished, c.migrated...)
+		p.Upgrade.Completed = c.completed
+		r := newVerification(&Verifier{}, p).done()
+		if r.OK != (c.want == "") || !strings.Contains(fmt.Sprint(r.Findings), c.want) {
+			t.Errorf("%s: %+v", name, r.Findings)
+		}
+	}
 }
 
 func TestCheckVersion_AgainstRelease(t *testing.T) {

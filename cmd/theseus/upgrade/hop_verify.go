@@ -33,7 +33,8 @@ func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 		err := j.api.Verify(ctx, &report)
 		var problems []string
 		for _, f := range report.Findings {
-			if !ignored(f, j.o.Ignore) && !isVersionSkew(f, next) {
+			awaited := f.Name == model.FindingMigrating // by the completion, or by the next hop
+			if !awaited && !ignored(f, j.o.Ignore) && !isVersionSkew(f, next) {
 				problems = append(problems, f.Name+": "+f.String())
 			}
 		}
