@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,8 +29,13 @@ func (e Env) Get(key string) (value string) {
 
 var validKey = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
+// ErrByteOrderMark is the error for a variable that an editor shows, and that systemd drops without a word.
+var ErrByteOrderMark = errors.New("a byte-order mark makes systemd drop this variable")
+
+const byteOrderMark = "\ufeff"
+
 // ReadEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote
-// no value.
+// no value. With ErrByteOrderMark it also returns the variables, so that their secrets can be masked.
 func ReadEnv(path string) (Env, error) {
 	env, _, err := readEnv(path)
 	return env, err
@@ -58,8 +64,8 @@ func readEnv(path string) (env Env, doubts []string, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the env file: %w", err)
 	}
-	if env, doubts, err = parseEnv(string(textfile.Normalize(raw))); err != nil {
-		return nil, nil, fmt.Errorf("%s, %w", path, err)
+	if env, doubts, err = parseEnv(string(raw)); err != nil {
+		return env, nil, fmt.Errorf("%s, %w", path, err)
 	}
 	return env, doubts, nil
 }
@@ -70,12 +76,14 @@ const lineEnds = "\n\r"
 // and on a value that is not UTF-8.
 func parseEnv(text string) (env Env, doubts []string, err error) {
 	if at := strings.IndexByte(text, 0); at >= 0 {
-		return nil, nil, fmt.Errorf("%s: it is binary data: write lines of KEY=value", textfile.Position([]byte(text), at))
+		return nil, nil, fmt.Errorf("%s: it is UTF-16 or binary data, which systemd cannot read: "+
+			"save lines of KEY=value as UTF-8", textfile.Position([]byte(text), at))
 	}
+	var marked error // for the first variable with a byte-order mark
 	line, counted := 1, 0
 	for rest := text; ; {
 		if rest = strings.TrimLeft(rest, " \t"+lineEnds); rest == "" {
-			return env, doubts, nil
+			return env, doubts, marked
 		}
 		at := len(text) - len(rest)
 		line, counted = line+strings.Count(text[counted:at], "\n"), at
@@ -98,7 +106,12 @@ func parseEnv(text string) (env Env, doubts []string, err error) {
 		if rest = after; !closed {
 			doubt("the value lacks its closing quote, so it extends to the end of the file")
 		}
-		switch key = strings.TrimRight(key, " \t"); {
+		key = strings.TrimRight(key, " \t")
+		name, hasMark := strings.CutPrefix(key, byteOrderMark)
+		switch {
+		case hasMark && validKey.MatchString(strings.TrimLeft(name, " \t")):
+			marked = cmp.Or(marked, fmt.Errorf("line %d: %w: save the file as UTF-8 without that mark", line, ErrByteOrderMark))
+			env = append(env, key+"="+value) // with the mark, as no program finds it
 		case !validKey.MatchString(key):
 			doubt("this line is skipped: write KEY=value, with nothing (such as export) before the key")
 		case !utf8.ValidString(value):

@@ -18,7 +18,12 @@ func envFile(t *testing.T, text string, mode os.FileMode) string {
 func TestReadEnv(t *testing.T) {
 	for _, c := range []struct{ text, want, warning string }{
 		{"# c\n; d\n\n A = b c \r\nE=\n", "A=b c|E=", ""},
-		{"\ufeffA=it's $x # no comment", "A=it's $x # no comment", ""},
+		{"A=it's $x # no comment", "A=it's $x # no comment", ""},
+		{"\ufeffA=hunter2", "line 1: a byte-order mark makes systemd drop this variable", ""},
+		{"A=1\n\ufeffB=hunter2", "line 2: a byte-order mark", ""},
+		{"\ufeff# c\nA=1", "A=1", "line 1: this line is skipped"},
+		{"\xff\xfeA\x00=\x001\x00", "it is UTF-16 or binary data", ""},
+		{"A=one \\\r\ntwo\r\nB='x\r\ny'\r\n", "A=one |B=x\r\ny", "line 2: this line is skipped"},
 		{`A="a \"b\" \n" 'c\'` + "\nB=1", `A=a "b" \nc\|B=1`, ""},
 		{"A=one \\\ntwo\nB='x\ny'\nC=a\\ ", "A=one two|B=x\ny|C=a ", ""},
 		{"A=1\rB=2\nC=3\\", "A=1|B=2|C=3", ""},
@@ -29,7 +34,7 @@ func TestReadEnv(t *testing.T) {
 		{"A=1\nB='hunter2\nC=3\n", "A=1|B=hunter2\nC=3\n", "line 2: the value lacks its closing quote"},
 		{"# a \\\nA=1", "A=1", "line 1: the comment ends here"},
 		{"A=1\nB=hunter2\xe9", "line 2: the value of B is not UTF-8", ""},
-		{"A=hunter2\x00", "line 1, column 10: it is binary data", ""},
+		{"A=hunter2\x00", "line 1, column 10: it is UTF-16 or binary data", ""},
 	} {
 		path := envFile(t, c.text, 0o600)
 		env, err := ReadEnv(path)
@@ -63,7 +68,10 @@ func FuzzParseEnv(f *testing.F) {
 	f.Add("# c\\\nA = \"b\\\" \" 'c' d\\\n e \nexport B='\n")
 	f.Add(`A="\`)
 	f.Fuzz(func(t *testing.T, text string) {
-		env, _, _ := parseEnv(text)
+		env, _, err := parseEnv(text)
+		if err != nil {
+			return
+		}
 		for _, pair := range env {
 			if key, _, _ := strings.Cut(pair, "="); !validKey.MatchString(key) || strings.Contains(pair, "\x00") {
 				t.Errorf("no process can have %q", pair)

@@ -12,9 +12,12 @@ import (
 )
 
 var (
-	fileKey     = lazyregexp.New(`(?i)(FILE|PATH|DIR)$`)
-	switchValue = lazyregexp.New(`(?i)^(|0|1|true|false|yes|no|on|off)$`)
-	secretKey   = lazyregexp.New(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
+	fileKey   = lazyregexp.New(`(?i)(FILE|PATH|DIR)$`)
+	secretKey = lazyregexp.New(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
+	// noSecret matches a switch, and the words for a missing value. Masking them would garble every log.
+	noSecret = lazyregexp.New(`(?i)^\s*\(?(|0|1|true|false|yes|no|on|off|enabled|disabled|null|nil|none|undefined|empty)\)?\s*$`)
+	// quantity matches a setting whose key only mentions a secret, such as TOKEN_TTL=60.
+	quantity = lazyregexp.New(`(?i)^\w+_(TTL|TIMEOUT|LIFETIME|LENGTH|SIZE|PORT|SECONDS|MINUTES|HOURS|DAYS)=\d+[smhd]?$`)
 	// embedded finds passwords within a value: in a URL, in user:password@, in a connection string, and
 	// after a user's name.
 	embedded = []*lazyregexp.Regexp{
@@ -30,7 +33,7 @@ var (
 func (e Env) Secrets() (all []string) {
 	for _, pair := range e {
 		key, value, _ := strings.Cut(pair, "=")
-		if secretKey.MatchString(key) && !switchValue.MatchString(value) && !isPath(key, value) {
+		if secretKey.MatchString(key) && !quantity.MatchString(pair) && !isPath(key, value) {
 			all = append(all, value)
 		}
 		for _, form := range embedded {
@@ -42,6 +45,7 @@ func (e Env) Secrets() (all []string) {
 			}
 		}
 	}
+	all = slices.DeleteFunc(all, noSecret.MatchString)
 	for _, secret := range all {
 		all = append(all, spellings(secret)...)
 	}

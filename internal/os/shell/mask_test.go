@@ -14,11 +14,26 @@ func TestMask_LoginsAndSpellings(t *testing.T) {
 		{"URL=postgres://app:W@nter7@db/app", "W@nter7 postgres", "*** postgres"},
 		{"URL=postgres://app:W%40nter7@db/app", "W@nter7", "***"},
 		{"DB_PASSWORD=it's 7", `'it'\''s 7' it%27s+7`, "'***' ***"},
+		{"REDIS_PASSWORD=null", "column is null", "column is null"},
+		{"MAIL_PASSWORD=(null)", "(null)", "(null)"},
+		{"API_TOKEN=None", "got None", "got None"},
+		{"REQUIRE_PASSWORD=true", "true", "true"},
+		{"DB_PASSWORD= ", "a b", "a b"},
+		{"PASSWORD_MIN_LENGTH=8", "exit 8", "exit 8"},
+		{"DB_PASSWORD=1234", "pin 1234", "pin ***"},
+		{"DB_PASSWORD=null7", "null7", "***"},
 		{"IMAGE=shop:1.2@sha256:0a1b", "shop 1.2", "shop 1.2"},
 	} {
 		if got := (Env{c.pair}).Mask(c.text); got != c.want {
 			t.Errorf("with %s: got %q, want %q", c.pair, got, c.want)
 		}
+	}
+}
+
+func TestMask_FileWithByteOrderMark(t *testing.T) {
+	env, _ := ReadEnv(envFile(t, "\ufeffPASSWORD=hunter2\nTOKEN=tiger\n", 0o600))
+	if got := env.Mask("hunter2 tiger"); got != "*** ***" {
+		t.Errorf("got %q", got)
 	}
 }
 

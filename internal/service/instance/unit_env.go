@@ -104,17 +104,20 @@ func readMatches(f unit.EnvironmentFile) (env shell.Env, err error) {
 			return nil, fmt.Errorf("%s is missing: create it, or mark it as optional with a leading -", f.Pattern)
 		}
 	}
+	var marked error
 	for _, path := range paths {
 		more, err := shell.ReadEnv(path)
 		switch {
 		case errors.Is(err, fs.ErrPermission):
 			return env, fmt.Errorf("%w: run this as root", err)
+		case errors.Is(err, shell.ErrByteOrderMark): // systemd does not skip this file, and the later ones have secrets too
+			marked = err
 		case err != nil && !f.Optional:
 			return env, err
 		}
 		env = append(env, more...)
 	}
-	return env, nil
+	return env, marked
 }
 
 // matches returns the existing files that a pattern names. As in glob(3), a wildcard does not match a leading dot.

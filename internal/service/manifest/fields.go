@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -75,11 +77,9 @@ func (s *Service) setText(name, text string) error {
 		}
 		return nil
 	case "stop-early":
-		s.StopEarly = text == "true"
-		return unless(s.StopEarly || text == "false", "is neither true nor false")
+		return setSwitch(&s.StopEarly, text)
 	case "unit-environment":
-		s.UnitEnvironment = text == "true"
-		return unless(s.UnitEnvironment || text == "false", "is neither true nor false")
+		return setSwitch(&s.UnitEnvironment, text)
 	case "unit":
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
 			return errors.New("theseusd is upgraded from a package of its own: name the unit of the service")
@@ -93,6 +93,15 @@ func (s *Service) setText(name, text string) error {
 		return unless(platformPattern.MatchString(text), "is not a platform: write it as in linux/amd64")
 	}
 	s.Commands[Command(name)] = text
+	return nil
+}
+
+// setSwitch accepts the spellings of YAML, such as True and yes.
+func setSwitch(to *bool, text string) error {
+	value := yaml.Node{Kind: yaml.ScalarNode, Value: text}
+	if value.ShortTag() == "!!null" || value.Decode(to) != nil {
+		return fmt.Errorf("%q is neither true nor false", text)
+	}
 	return nil
 }
 

@@ -27,3 +27,18 @@ func (s Service) asRegistered() []byte {
 	delete(s.Commands, Backup)
 	return s.FormatRegistered()
 }
+
+func TestSwitches_Spellings(t *testing.T) {
+	for text, want := range map[string]bool{"True": true, "TRUE": true, "yes": true, "On": true, "False": false, "no": false} {
+		s := mustParse(t, "unit-environment: "+text+"\nstop-early: "+text+"\n"+minimal, "").Services[0]
+		if s.UnitEnvironment != want || s.StopEarly != want {
+			t.Errorf("%s: got %+v", text, s)
+		}
+	}
+	for _, text := range []string{"maybe", "2", `"null"`} {
+		_, err := ParseSource([]byte("unit-environment: "+text+"\n"+minimal), "")
+		if err == nil || !strings.Contains(err.Error(), "neither true nor false") {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
+}
