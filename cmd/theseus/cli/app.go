@@ -8,7 +8,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -45,7 +44,6 @@ type App struct {
 	Local func() contexts.Context
 
 	lookUp func(string) (string, bool) // tells an empty variable from an unset one; may be nil
-	warned sync.Once                   // of an empty login
 
 	flags flags
 	typed string // user:password entered at the prompt

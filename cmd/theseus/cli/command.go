@@ -89,6 +89,9 @@ func (a *App) Govern(root *cobra.Command) {
 		if err := FromEnvironment(c, a.Env); err != nil {
 			return err
 		}
+		if err := a.refuseEmptySelection(c); err != nil {
+			return err
+		}
 		return a.checkGlobalFlags(c)
 	}
 	root.InitDefaultCompletionCmd()

@@ -54,6 +54,11 @@ func (a *App) connect() (*client.Client, error) {
 	if a.Local != nil && in.Name == "" && a.flags.endpoint == "" && a.flags.ca == "" && !a.flags.insecure {
 		in = a.Local()
 	}
+	if len(in.Endpoints) > 0 && a.flags.context == "" {
+		if err := a.refuseEmpty("use the current cluster", "THESEUS_CONTEXT"); err != nil {
+			return nil, err
+		}
+	}
 	all := in.Endpoints
 	if len(all) == 0 {
 		all = splitEndpoints(a.endpoint())
@@ -65,8 +70,10 @@ func (a *App) connect() (*client.Client, error) {
 		return nil, err
 	}
 	if conf.Token == "" && conf.User == "" && in.Token != "" {
+		if err := a.refuseEmpty("use the saved login, or root's", loginVariables()...); err != nil {
+			return nil, err
+		}
 		conf.Token = in.Token
-		a.warned.Do(a.warnOfEmptyLogin)
 	}
 	a.lacksLogin = len(in.Endpoints) == 0 && a.flags.endpoint+a.flags.ca+conf.Token+conf.User == ""
 	if conf.CA, err = a.CACert(); err != nil {
@@ -80,20 +87,6 @@ func (a *App) connect() (*client.Client, error) {
 		return nil, a.badSetting(endpointSetting, err, a.endpoint(), endpointVariables()...)
 	}
 	return api, nil
-}
-
-// warnOfEmptyLogin names a variable of the login that is set, although none has given credentials. It is no error, because
-// released programs promise that an empty variable is unset.
-func (a *App) warnOfEmptyLogin() {
-	if a.lookUp == nil {
-		return
-	}
-	for _, name := range loginVariables() {
-		if _, isSet := a.lookUp(name); isSet {
-			a.Tell(nil, "warning: %s is set but empty, so this command uses the saved login, or root's: give it a value, or unset it", name)
-			return
-		}
-	}
 }
 
 // WithLocal is like With for the member on this host, with the token that root derives from its key.

@@ -41,7 +41,7 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	}
 	var raw json.RawMessage
 	if err := api.Complete(c.Context(), without, &raw); err != nil {
-		return cli.UnlessWaited(c.Context(), err, "the upgrade may still be completed: see theseus system upgrade status")
+		return cli.GaveUp(c.Context(), err, "the upgrade may still be completed: see theseus system upgrade status")
 	}
 	answer, err := table.Decode[model.Profile](raw)
 	if err != nil {

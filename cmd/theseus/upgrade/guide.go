@@ -119,7 +119,7 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return runs.FollowRequested(g.app, g.c, api, client.Upgrade{})
+	return followOwn(g.app, g.c, api, client.Upgrade{})
 }
 
 // upgradeStaged shows the preview, asks for confirmation, and runs the upgrade.
@@ -140,7 +140,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 	if err != nil {
 		return err
 	}
-	return runs.FollowRequested(g.app, g.c, api, u)
+	return followOwn(g.app, g.c, api, u)
 }
 
 // confirmAndStart starts the staged upgrade u after its preview, and returns a client bound to the run.

@@ -61,12 +61,13 @@ func nextStep(err error) string {
 // runHop runs one hop from its current state. If this command starts the last hop, that hop ends like a
 // single upgrade: a rollback stays possible during the soak.
 func (j *multiHop) runHop(h hops.Hop, final bool) error {
+	const notBegun = "this command has not started this hop: repeat it"
 	if err := j.awaitEarlierMigrations(h); err != nil {
-		return err
+		return cli.GaveUp(j.c.Context(), err, notBegun)
 	}
 	api, printed, err := j.begin(h)
 	if err != nil {
-		return err
+		return cli.GaveUp(j.c.Context(), err, notBegun)
 	}
 	if j.last, err = runs.Watch(j.app, j.c, api, printed); err != nil {
 		return err

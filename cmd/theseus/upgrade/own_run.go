@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -72,7 +73,7 @@ func startOwn(a *cli.App, c *cobra.Command, api *client.Client, before client.Up
 	o client.RunOptions) (*client.Client, error) {
 	u, err := api.Start(c.Context(), o)
 	if err != nil {
-		return nil, cli.Misread(c, err)
+		return nil, cli.GaveUp(c.Context(), cli.Misread(c, err), maybeStarted)
 	}
 	earlier := before.Selection[model.OptionOn]
 	if o.On == "" && earlier != "" && earlier == u.Selection[model.OptionOn] {
@@ -89,6 +90,11 @@ func joinOwn(a *cli.App, api *client.Client, u client.Upgrade) (*client.Client, 
 		return api.ForRun(u.ID), a.Tell(nil, "nothing was started: an earlier command has finished this upgrade")
 	}
 	return api.ForRun(u.ID), nil
+}
+
+// followOwn follows a run that has started. It keeps a timeout from being reported as one before the start.
+func followOwn(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
+	return cli.GaveUp(c.Context(), runs.FollowRequested(a, c, api, before), cli.SeeStatus)
 }
 
 // upgradeWithDigest returns the recorded upgrade if its package has this digest.

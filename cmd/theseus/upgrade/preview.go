@@ -26,7 +26,7 @@ func (g *guide) preview(api *client.Client) error {
 	g.write("trial run on every member, nothing is changed yet")
 	var r preflight
 	if err := api.Check(g.c.Context(), g.o, &r); err != nil {
-		return cli.UnlessWaited(g.c.Context(), cli.Misread(g.c, err), "nothing was started; the package stays staged")
+		return cli.GaveUp(g.c.Context(), cli.Misread(g.c, err), "nothing was started; the package stays staged")
 	}
 	lines, refusing := r.lines()
 	g.write(lines...)

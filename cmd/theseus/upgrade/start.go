@@ -8,6 +8,12 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 )
 
+// These tell how an upgrade stands if --max-wait passes before it is followed.
+const (
+	notStarted   = "this command has not started the upgrade: repeat it"
+	maybeStarted = "the run may have been started: " + cli.SeeStatus
+)
+
 func cancelCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("cancel", "Cancel a scheduled start, or a rollback that is still undoing data migrations", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
@@ -40,7 +46,7 @@ the schedule, and cancel to remove it.`
 func start(a *cli.App, c *cobra.Command, api *client.Client, o client.RunOptions) error {
 	u, err := api.Start(c.Context(), o)
 	if err != nil {
-		return cli.UnlessWaited(c.Context(), cli.Misread(c, err), "the run may have been started: see theseus system upgrade status")
+		return cli.GaveUp(c.Context(), cli.Misread(c, err), maybeStarted)
 	}
 	return a.ShowChanged(c, u.Raw, runs.StatusTable)
 }

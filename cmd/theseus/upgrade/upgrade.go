@@ -40,7 +40,14 @@ Without a FILE, on a terminal, the command asks for what is missing: the address
 member, a login, the package. It shows the plan and the findings of a trial run on every
 member, and starts only after you confirm.
 ` + toHelp + archive.Help
-	run, wait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
+	run, maxWait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
+	wait := func(c *cobra.Command, do func() error) error {
+		// The start and every step after it describe their own timeouts.
+		return maxWait(c, func() error {
+			err := do()
+			return cli.GaveUp(c.Context(), err, notStarted)
+		})
+	}
 	var guided guideFlags
 	guided.define(c.Flags())
 	var to toFlags
@@ -138,5 +145,5 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 	if err != nil {
 		return err
 	}
-	return runs.FollowRequested(a, c, api, u)
+	return followOwn(a, c, api, u)
 }

@@ -55,7 +55,7 @@ func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []s
 		return model.Problemf(model.NotFound, "%s runs a release without rolling restarts: restart each member with its supervisor, after `theseus system ha safe-to-stop NAME`", api.Endpoint())
 	}
 	if err != nil {
-		return cli.UnlessWaited(c.Context(), cli.Misread(c, err), "the restart may have been started: see theseus jobs list")
+		return cli.GaveUp(c.Context(), cli.Misread(c, err), "the restart may have been started: see theseus jobs list")
 	}
 	continues := "the restart continues; follow it with theseus jobs log " + j.ID + " --follow"
 	raw, j, err := followRestart(c.Context(), a, api, j.ID)

@@ -179,7 +179,7 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 	if errors.As(err, &refused) {
 		return errors.Join(cli.Misread(r.c, err), unstage())
 	} else if err != nil {
-		return cli.UnlessWaited(r.c.Context(), err, "the run may have been started: see theseus run list")
+		return cli.GaveUp(r.c.Context(), err, "the run may have been started: see theseus run list")
 	}
 	for _, warning := range warnings {
 		r.app.Tell(nil, "warning: %s", warning)

@@ -79,7 +79,7 @@ func (r hostRun) runAfterTurns(confirmed bool) error {
 	}
 	for began := time.Now(); runAtWork(err) != "" && time.Since(began) < turnLimit; {
 		if err := sleep.OrErr(ctx, time.Second); err != nil {
-			return cli.UnlessWaited(ctx, err, "the undo has not begun: see theseus run why")
+			return cli.GaveUp(ctx, err, "the undo has not begun: see theseus run why")
 		}
 		_, err = r.api.PlanHosts(ctx, r.order, r.options) // the start reports any other error
 	}
