@@ -22,8 +22,9 @@ func TestRelease_MigrationCannotBeSkipped(t *testing.T) {
 		for _, name := range []string{"theseus", "theseusd"} {
 			check(t, os.Symlink(filepath.Join(binaries(t, lab.Build{Version: version}), name), filepath.Join(bin, name)))
 		}
-		must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "make", "publish", "SBOM=", "ARCHES="+runtime.GOARCH,
-			"VERSION="+version, "BIN="+bin, "KEY="+key(t, "release"), "MIGRATIONS="+table, "MIGRATION_PROGRAMS=./e2e"))
+		must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "make", "publish", "SBOM=",
+			"ARCHES="+runtime.GOARCH, "VERSION="+version, "BIN="+bin, "KEY="+key(t, "release"),
+			"MIGRATIONS="+table, "MIGRATION_PROGRAMS=./e2e"))
 		return filepath.Join(bin, "release")
 	}
 	patch, next := publish("1.0.1"), publish("1.1.0")

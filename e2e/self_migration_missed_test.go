@@ -14,13 +14,14 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// noteRun is a shell migration that notes its release under its own name in the profile "ran". It fails while the profile
-// "fail-NAME" exists.
+// noteRun is a shell migration that notes its release under its own name in the profile "ran". It fails while the
+// profile "fail-NAME" exists, and waits while "hold-NAME" does.
 const noteRun = `#!/bin/sh
 set -eu
 [ "$1" = run ] || exit 0
 [ "$THESEUS_MIGRATION" != slow ] || sleep 5 # it is still running when the next hop could start
 ask() { curl -sf --cacert "$THESEUS_CA_CERT" -H "Authorization: Bearer $THESEUS_TOKEN" "$@" >/dev/null; }
+while ask "$THESEUS_ENDPOINT/api/v3/profiles/hold-$THESEUS_MIGRATION"; do sleep 0.2; done
 ! ask "$THESEUS_ENDPOINT/api/v3/profiles/fail-$THESEUS_MIGRATION" || { echo "fails on purpose" >&2; exit 1; }
 ask -X POST -d "\"$THESEUS_TO\"" "$THESEUS_ENDPOINT/api/v3/profiles/ran/params/$THESEUS_MIGRATION"
 `

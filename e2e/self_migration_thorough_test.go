@@ -214,6 +214,33 @@ func TestMigration_EndedByRollback(t *testing.T) {
 // fast is a rate at which a migration takes a second or two.
 var fast = fmt.Sprint(allItems)
 
+func TestMigration_VerifyWhileUnderWay(t *testing.T) {
+	t.Parallel()
+	m := newMigrator(t, single)
+	for _, profile := range []string{"ran", "hold-form", "hold-drop"} {
+		m.exits(0, []string{"profiles", "create", profile})
+	}
+	awaitState := func(state string) {
+		check(t, lab.Until(testContext(t), "the state "+state, func() (bool, error) {
+			return strings.Contains(m.exits(0, upgradeArgs("progress")), "state "+state), nil
+		}))
+	}
+	m.exits(0, upgradeArgs("stage", m.pack("1.1.0", "", "form:migrate", "drop:contract")))
+	m.exits(0, upgradeArgs("start", "--probation", "0s", "--mode", "background"))
+	m.await("the last turn", func(s lab.Status) bool { return s.Status == "finished" })
+	m.exits(6, upgradeArgs("verify"), "migrating: the migration form of 1.1.0 has not finished")
+
+	m.exits(0, []string{"profiles", "destroy", "hold-form"})
+	awaitState("done")
+	m.exits(0, upgradeArgs("verify"))
+
+	m.exits(0, upgradeArgs("complete"))
+	m.exits(6, upgradeArgs("verify"), "the migration drop of 1.1.0 has not finished")
+	m.exits(0, []string{"profiles", "destroy", "hold-drop"})
+	awaitState("completed")
+	m.exits(0, upgradeArgs("verify"))
+}
+
 // A migration that is unstaged half done stays on record, until its old package has run it.
 func TestMigration_UnstagedHalfDone(t *testing.T) {
 	t.Parallel()
