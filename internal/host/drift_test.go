@@ -28,6 +28,31 @@ func unprivileged(do func()) {
 	do()
 }
 
+func TestDrift_NamesThatAreNotUTF8(t *testing.T) {
+	t.Parallel()
+	const name, link, target = Library + "/caf\xe9", Library + "/donn\xe9es", "/srv/donn\xe9es"
+	f := installed(t)
+	f.write(f.root+name, "text")
+	f.write(f.root+"/usr/lib/voisin\xe9", "a neighbour")
+	f.check(os.Symlink(f.root+target, f.root+link))
+	withName := func(dir string) []string {
+		f.write(dir+name, "text")
+		return nil
+	}
+	old := Must(f.adopt(f.buildWith("1.0.0", withName))).Image
+	pkg := f.buildWith("1.1.0", withName)
+	f.check(f.install(pkg))
+	for _, image := range []string{f.imageOf(pkg), old} {
+		f.switchTo(image)
+		if drift := Must(f.Drift(t.Context(), "app")); len(drift) > 0 {
+			t.Errorf("drift: %q", drift)
+		}
+		if got, err := os.Readlink(f.root + link); got != f.root+target {
+			t.Errorf("the link leads to %q: %v", got, err)
+		}
+	}
+}
+
 func TestServices_InaccessibleLinkIsNotAnIssue(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)

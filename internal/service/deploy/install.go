@@ -124,6 +124,7 @@ func admit(l records.Local, s records.Service, o Offer) (in installation, needed
 	if in.View, err = s.View(); err != nil {
 		return in, false, err
 	}
+	in.Links = tree.RealLinks(s.TreeDir(in.Current.Image), in.Links)
 	facts, err := verify(s, in.Adoption, o, l.Trust)
 	if err != nil {
 		return in, false, err

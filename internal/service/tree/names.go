@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"os"
 	"strings"
 	"unicode/utf8"
 )
@@ -10,6 +11,20 @@ import (
 
 // indexed returns a name as an index spells it: each byte that is not UTF-8 becomes the replacement character.
 func indexed(name string) string { return string([]rune(name)) }
+
+// RealLinks returns the links of an adoption's record, which is JSON too, with the names that they have in the tree
+// in dir.
+func RealLinks(dir string, recorded map[string]string) map[string]string {
+	names, links := realNames{dir: dir}, map[string]string{}
+	for path, target := range recorded {
+		path = "/" + names.next(strings.TrimPrefix(path, "/"))
+		if real, err := os.Readlink(dir + path); err == nil && indexed(real) == target {
+			target = real
+		}
+		links[path] = target
+	}
+	return links
+}
 
 // realNames maps the paths of an index back to those of the tree in dir.
 type realNames struct {
