@@ -167,8 +167,9 @@ func checkOrderKnown(p ledger.Picture, a model.Archive) error {
 	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
 		for _, in := range p.Members[id].Services {
 			if b := a.Build(in.Service); b != nil && manifest.Reordered(b.Version, in.Version) {
-				return model.Problemf(model.Refused, "this cluster's protocol level %d does not know that %s %s may follow %s: "+
-					"first complete an upgrade of theseusd to this release", p.Cluster.Level, b.Name, b.Version, in.Version)
+				return model.Problemf(model.Refused, "this cluster's protocol level %d does not know that "+
+					"%s %s may follow %s: first complete an upgrade of theseusd to this release",
+					p.Cluster.Level, b.Name, b.Version, in.Version)
 			}
 		}
 	}

@@ -17,7 +17,8 @@ func (a *App) refuseEmpty(otherwise string, variables ...string) error {
 	}
 	for _, name := range variables {
 		if _, isSet := a.lookUp(name); isSet {
-			return &usageError{"theseus", fmt.Errorf("%s is set but empty: give it a value, or unset it to %s", name, otherwise)}
+			err := fmt.Errorf("%s is set but empty: give it a value, or unset it to %s", name, otherwise)
+			return &usageError{"theseus", err}
 		}
 	}
 	return nil

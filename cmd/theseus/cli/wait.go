@@ -30,7 +30,8 @@ const SeeStatus = "see theseus system upgrade status"
 
 // MaxWait adds --max-wait, and returns a function that runs a command's work under that limit.
 func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
-	limit := Duration(f, "max-wait", 0, "exit with code 124 after this time; a run that has started continues (0: no limit)")
+	limit := Duration(f, "max-wait", 0,
+		"exit with code 124 after this time; a run that has started continues (0: no limit)")
 	return func(c *cobra.Command, do func() error) error {
 		if *limit < 0 {
 			return Usage(c, fmt.Errorf("max-wait %s: expected 0 or more", *limit))

@@ -110,7 +110,8 @@ func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, 
 // notStaged explains the state of an upload that --max-wait cut short.
 func notStaged(ctx context.Context, err error) error {
 	return cli.GaveUp(ctx, err, "the run was not started, and does not start by itself. The data received so far is "+
-		"kept for a day: the same command resumes the upload, and theseus system upgrade status shows whether the package is staged")
+		"kept for a day: the same command resumes the upload, "+
+		"and theseus system upgrade status shows whether the package is staged")
 }
 
 // inlineLimit is the timeout for the inline upgrade of a single server.
@@ -122,7 +123,8 @@ func inline(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, 
 	blob, err := api.Inline(c.Context(), p, in.Size)
 	p.End()
 	if err != nil {
-		return cli.GaveUp(c.Context(), err, "the server may have accepted the package: theseus info get shows the version")
+		return cli.GaveUp(c.Context(), err,
+			"the server may have accepted the package: theseus info get shows the version")
 	}
 	if err := a.Tell(nil, "accepted: %s, %s; waiting for a version other than %s", blob.Path, table.Size(blob.Size), before); err != nil {
 		return err

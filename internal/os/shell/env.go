@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -79,7 +78,7 @@ func parseEnv(text string) (env Env, doubts []string, err error) {
 		return nil, nil, fmt.Errorf("%s: it is UTF-16 or binary data, which systemd cannot read: "+
 			"save lines of KEY=value as UTF-8", textfile.Position([]byte(text), at))
 	}
-	var marked error // for the first variable with a byte-order mark
+	var marked error // for a variable with a byte-order mark
 	line, counted := 1, 0
 	for rest := text; ; {
 		if rest = strings.TrimLeft(rest, " \t"+lineEnds); rest == "" {
@@ -110,7 +109,7 @@ func parseEnv(text string) (env Env, doubts []string, err error) {
 		name, hasMark := strings.CutPrefix(key, byteOrderMark)
 		switch {
 		case hasMark && validKey.MatchString(strings.TrimLeft(name, " \t")):
-			marked = cmp.Or(marked, fmt.Errorf("line %d: %w: save the file as UTF-8 without that mark", line, ErrByteOrderMark))
+			marked = fmt.Errorf("line %d: %w: save the file as UTF-8 without that mark", line, ErrByteOrderMark)
 			env = append(env, key+"="+value) // with the mark, as no program finds it
 		case !validKey.MatchString(key):
 			doubt("this line is skipped: write KEY=value, with nothing (such as export) before the key")

@@ -15,7 +15,8 @@ var (
 	fileKey   = lazyregexp.New(`(?i)(FILE|PATH|DIR)$`)
 	secretKey = lazyregexp.New(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
 	// noSecret matches a switch, and the words for a missing value. Masking them would garble every log.
-	noSecret = lazyregexp.New(`(?i)^\s*\(?(|0|1|true|false|yes|no|on|off|enabled|disabled|null|nil|none|undefined|empty)\)?\s*$`)
+	noSecret = lazyregexp.New(`(?i)^\s*\(?(|0|1|true|false|yes|no|on|off|enabled|disabled|` +
+		`null|nil|none|undefined|empty)\)?\s*$`)
 	// quantity matches a setting whose key only mentions a secret, such as TOKEN_TTL=60.
 	quantity = lazyregexp.New(`(?i)^\w+_(TTL|TIMEOUT|LIFETIME|LENGTH|SIZE|PORT|SECONDS|MINUTES|HOURS|DAYS)=\d+[smhd]?$`)
 	// embedded finds passwords within a value: in a URL, in user:password@, in a connection string, and

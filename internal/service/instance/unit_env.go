@@ -110,7 +110,8 @@ func readMatches(f unit.EnvironmentFile) (env shell.Env, err error) {
 		switch {
 		case errors.Is(err, fs.ErrPermission):
 			return env, fmt.Errorf("%w: run this as root", err)
-		case errors.Is(err, shell.ErrByteOrderMark): // systemd does not skip this file, and the later ones have secrets too
+		case errors.Is(err, shell.ErrByteOrderMark):
+			// systemd does not skip this file. Read on, since the secrets of the later ones must be masked too.
 			marked = err
 		case err != nil && !f.Optional:
 			return env, err

@@ -29,7 +29,8 @@ func (s Service) asRegistered() []byte {
 }
 
 func TestSwitches_Spellings(t *testing.T) {
-	for text, want := range map[string]bool{"True": true, "TRUE": true, "yes": true, "On": true, "False": false, "no": false} {
+	spellings := map[string]bool{"True": true, "TRUE": true, "yes": true, "On": true, "False": false, "no": false}
+	for text, want := range spellings {
 		s := mustParse(t, "unit-environment: "+text+"\nstop-early: "+text+"\n"+minimal, "").Services[0]
 		if s.UnitEnvironment != want || s.StopEarly != want {
 			t.Errorf("%s: got %+v", text, s)

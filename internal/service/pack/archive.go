@@ -181,8 +181,8 @@ func (a *archive) resolve(name string) (string, error) {
 			return "", fmt.Errorf("%[1]s is a link to %[2]q, which is not in the archive: name the archive that has the target, as in OTHER.deb:%[2]s", name, path.Join(next, path.Join(rest...)))
 		case !found:
 			return "", fmt.Errorf("the archive contains no %s%s: write the path inside the archive after a colon, "+
-				"as in ARCHIVE:PATH; ARCHIVE:. is all of it. To pack the archive itself, give it the ending of the host path",
-				name, a.suggestSimilar(name))
+				"as in ARCHIVE:PATH; ARCHIVE:. is all of it. "+
+				"To pack the archive itself, give it the ending of the host path", name, a.suggestSimilar(name))
 		case n.mode&fs.ModeSymlink == 0:
 			at = next
 			continue

@@ -172,6 +172,8 @@ func TestBuild_DamagedArchives(t *testing.T) {
 		"cut.zip":       {zipped[:len(zipped)-30], "cannot be unpacked"},
 		"cut.tar.bz2":   {bzip2Tar[:len(bzip2Tar)-4], "cannot be unpacked"},
 		"cut.tar":       {tarOf(t, "app/a=1", "app/b=2")[:1024], "unexpected EOF"},
+		"app.rpm":       {"an rpm", "is not a deb, a zip, or a tar"},
+		"app.gz":        {compress(t, ".gz", "program"), "is not a deb, a zip, or a tar"},
 		"empty.tar":     {"", `begins with ""`},
 		"encrypted.zip": {string(encrypted), "is encrypted"},
 		"escape.zip":    {zipOf(t, zipEntry{name: `..\app`}), "leads out of the archive"},

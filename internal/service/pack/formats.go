@@ -34,10 +34,27 @@ func splitArchive(origin, name string) (pattern, inside string, isArchive bool) 
 		return "", "", false
 	case m[3] != "":
 		return m[1], m[3][1:], true
-	case strings.HasSuffix(strings.ToLower(name), strings.ToLower(m[2])):
+	case hasSuffix(name, m[2]):
 		return "", "", false
 	}
 	return m[1], name, true
+}
+
+// otherPacking matches the suffix of an archive or a compressed file that the build cannot unpack.
+var otherPacking = lazyregexp.New(`(?i)\.(rpm|7z|rar|gz|bz2|xz|zst|lz|lz4|lzma)$`)
+
+// checkNotPacked refuses such a source, unless its host path has the same suffix. It would take the place of the
+// program or the directory that it holds.
+func checkNotPacked(origin, name string) error {
+	suffix := otherPacking.FindString(origin)
+	if hasSuffix(name, suffix) {
+		return nil
+	}
+	return fmt.Errorf("%s is not %s: unpack it, and name the file or directory", origin, formatNames)
+}
+
+func hasSuffix(name, suffix string) bool {
+	return strings.HasSuffix(strings.ToLower(name), strings.ToLower(suffix))
 }
 
 // compressions maps the first bytes of a compressed tar to the suffix that decompress takes.

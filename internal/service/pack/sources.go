@@ -45,6 +45,9 @@ func (s *sources) tree(ctx context.Context, service manifest.Service, files map[
 func (s *sources) collect(ctx context.Context, t *tree, name, origin string) error {
 	pattern, inside, isArchive := splitArchive(origin, name)
 	if !isArchive {
+		if err := checkNotPacked(origin, name); err != nil {
+			return err
+		}
 		return s.collectLocal(t, name, s.resolve(origin))
 	}
 	file, err := matchOne(s.resolve(pattern))

@@ -30,7 +30,8 @@ theseus run shows, pauses, resumes and stops it.`
 			return a.With(c, func(api *client.Client) error {
 				u, err := api.RestartService(c.Context(), args[0], o)
 				if err != nil {
-					return cli.GaveUp(c.Context(), cli.Misread(c, err), "the run may have been started: see theseus run list")
+					return cli.GaveUp(c.Context(), cli.Misread(c, err),
+						"the run may have been started: see theseus run list")
 				}
 				return runs.FollowStarted(a, c, api, u)
 			})
