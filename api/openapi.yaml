@@ -774,7 +774,9 @@ components:
         Outcome: {type: string, description: as in the history}
         Detail: {type: string, description: "its obstacle, its wait or its result, for display"}
         Done: {type: integer, description: how many of its hosts have nothing left to do}
-        By: {type: string}
+        By: {type: string, description: who has staged it}
+        StartedBy: {type: string, description: who has started its last try; omitted for a run from before release 1.8}
+        TakenBack: {$ref: "#/components/schemas/TakenBack"}
         Undone: {type: boolean, description: "it has failed, and each failed turn was taken back; the hosts that were done keep their changes"}
         Starts: {type: integer, description: more than 1 if it was repeated}
         Started: {type: string, format: date-time}
@@ -1440,6 +1442,22 @@ components:
                     image: {type: string}
                     healthy: {type: boolean}
                     leader: {type: boolean}
+    TakenBack:
+      type: object
+      description: The mark of a patch whose updates a later undo has taken off some hosts.
+      properties:
+        run: {type: string, description: the ID of the last such undo}
+        by: {type: string}
+        at: {type: string, format: date-time}
+        hosts: {type: array, items: {type: string}, description: names}
+        whole: {type: boolean, description: these are all hosts that the patch has changed}
+    FailedMigration:
+      type: object
+      description: A migration that had failed when the run was rolled back, unstaged or repeated.
+      properties:
+        name: {type: string}
+        job: {type: string, description: the ID of the job whose log has its output}
+        error: {type: string}
     Past:
       type: object
       properties:
@@ -1458,6 +1476,8 @@ components:
         asked-by: {type: string, description: the user who requested the rollback or the stop; omitted if neither was requested}
         final-state: {type: string}
         by: {type: string, description: who staged it}
+        started-by: {type: string, description: who started this try; omitted for a run from before release 1.8}
+        taken-back: {$ref: "#/components/schemas/TakenBack"}
         staged: {type: string, format: date-time}
         started: {type: string, format: date-time, description: when the run began}
         ended: {type: string, format: date-time, description: the end of its last run}
@@ -1488,6 +1508,8 @@ components:
         - type: object
           properties:
             runs: {type: integer}
+            summary: {type: object, description: "the result of this try in words for people, as in the status"}
+            failed-migration: {$ref: "#/components/schemas/FailedMigration"}
             options:
               type: object
               description: the options of its last run

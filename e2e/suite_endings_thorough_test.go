@@ -32,7 +32,7 @@ func recordEnding(t *testing.T, name, data string, e ending) {
 	defer func() { check(t, s.Close()) }()
 	newest := slices.MaxFunc(p.Runs(), func(a, b *model.Upgrade) int { return strings.Compare(a.Started, b.Started) })
 	e.Picture = p.For(newest)
-	e.Picture.LeftOut = must[ledger.LeftOut](t)(fsm.Read(s, func(v *fsm.View) (ledger.LeftOut, error) {
+	e.Picture.LeftOut = must[model.LeftOutReasons](t)(fsm.Read(s, func(v *fsm.View) (model.LeftOutReasons, error) {
 		return ledger.ReadLeftOut(v, newest)
 	}))
 	e.At = time.Now().UTC()

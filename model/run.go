@@ -13,10 +13,14 @@ type Run struct {
 	Outcome Outcome `json:",omitempty"`
 	Detail  string  `json:",omitempty"` // for display: its obstacle, its wait or its result
 	Done    int     // how many of Hosts have nothing left to do
-	By      string
-	Starts  int    // more than 1 if it was repeated
-	Started string `json:",omitempty"` // RFC 3339
-	Ended   string `json:",omitempty"`
+	By      string  // who has staged it
+	Starts  int     // more than 1 if it was repeated
+	Started string  `json:",omitempty"` // RFC 3339
+	Ended   string  `json:",omitempty"`
+	// StartedBy is who has started its last try. A run from before release 1.8 has no record of that.
+	StartedBy string `json:",omitempty"`
+	// TakenBack is set if a later undo has taken the updates of a patch back.
+	TakenBack *TakenBack `json:",omitempty"`
 	// Undone is set if the run has failed, and each failed turn was taken back. The hosts that were done keep their changes.
 	Undone bool `json:",omitempty"`
 	// Selection holds those of the options on, parallel, apart, first, bake and requireApproval that are set.

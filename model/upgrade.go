@@ -259,6 +259,12 @@ type Upgrade struct {
 
 	Impact []Impact `json:"impact,omitempty" level:"6"` // of the last run
 
+	// StartedBy is who has started the current try, and Result holds what that try has left to remember.
+	StartedBy string     `json:"started-by,omitempty" level:"13"`
+	Result    *RunResult `json:"result,omitempty" level:"13"`
+	// Kept holds, by member ID, the updates that hosts have kept from their failed turns in earlier tries.
+	Kept map[string]KeptUpdates `json:"kept,omitempty" level:"13"`
+
 	// Events holds the structured form of the last lines of Transcript, from protocol level 7 on;
 	// see [Upgrade.Event].
 	Events []LineEvent `json:"events,omitempty" level:"7"`

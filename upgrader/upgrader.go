@@ -219,6 +219,7 @@ func New(c Config) *Upgrader {
 	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
 		Actions:    func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
 		Companions: func(p ledger.Picture) []string { return u.agent.Services.Companions(p) },
+		Calls:      func(now time.Time) ([]model.OperatorCall, error) { return u.Hosts.Calls(now) },
 		Host:       func() *model.HostStatus { return u.agent.Inventory.HostStatus() },
 		Instances:  func() ([]model.Instance, bool) { return u.agent.Monitor.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,

@@ -6,7 +6,7 @@ import "github.com/theseusd/theseus/upgrader/report"
 func (s scrape) runs(f report.Figures) {
 	for _, r := range f.Runs {
 		s.is("run_info", "A run on record.", "run", r.ID, "kind", r.Kind, "status", r.Status, "state", string(r.State))
-		s.flag("run_needs_operator", "Whether a run waits for an operator; not for a bake, a window or another run.", r.Stuck, "run", r.ID)
+		s.flag("run_needs_operator", "Whether a run needs a person, as its param needs-operator says.", r.Stuck, "run", r.ID)
 		s.flag("run_awaits_approval", "Whether a run needs an operator only for an approval.", r.Unapproved, "run", r.ID)
 		s.gauge("run_hosts", "Hosts of a run.", float64(len(r.Hosts)), "run", r.ID)
 		s.gauge("run_hosts_done", "Hosts of a run that have nothing left to do.", float64(r.Done), "run", r.ID)

@@ -32,7 +32,7 @@ func (s scrape) upgrade(f report.Figures) {
 	}
 	s.is("upgrade_status", "Status of the current or latest upgrade; a running upgrade has no outcome.", "status", up.Status, "phase", up.Phase, "outcome", up.Outcome)
 	s.gauge("upgrade_progress_ratio", "Progress of the upgrade, from 0 to 1.", up.Progress)
-	s.flag("upgrade_needs_operator", "Whether the upgrade is waiting for an operator.", up.Stuck)
+	s.flag("upgrade_needs_operator", "Whether the upgrade needs a person, as its param needs-operator says.", up.Stuck)
 	s.flag("upgrade_rollback_requested", "Whether an operator has requested the rollback of this upgrade.", up.RollbackRequested)
 	s.timestamp("upgrade_start_time_seconds", "Start time of the upgrade.", up.Began)
 	s.span("upgrade_duration_seconds", "Duration of the upgrade, so far if it is still running.", up.Took(time.Now()))

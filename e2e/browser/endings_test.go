@@ -15,6 +15,7 @@ import (
 // answersOfEnding returns the daemon's answers at a recorded ending, and the summary among them.
 func answersOfEnding(e endings.Ending[ledger.Picture]) (map[string]any, *runview.Summary) {
 	up := e.Picture.Upgrade
+	e.Picture.Calls = e.Patching.Calls
 	profile := report.Profile(e.Picture)
 	var peers []model.Peer
 	for _, row := range up.Members {

@@ -55,6 +55,22 @@ func UnitOn(up *model.Upgrade, id string, m model.Member) spec.Unit {
 	return UnitOf(up, model.Progress{ID: id}, m)
 }
 
+// LeftDown names the services that are unhealthy on a host whose turn has ended badly, by its member's last report. Package fsm
+// applies the log by this rule.
+func LeftDown(up *model.Upgrade, row model.Progress, m model.Member) (services []string) {
+	k := Of(up)
+	if !k.LeftIll(row) && !row.LeftUnhealthy {
+		return nil
+	}
+	for _, in := range m.Services {
+		touched := k.TakesHost || in.Service == row.Service
+		if touched && !in.Healthy {
+			services = append(services, in.Service)
+		}
+	}
+	return services
+}
+
 // StoresPackage reports whether the members store a package file for the run that archive a describes.
 func StoresPackage(a model.Archive) bool {
 	k := OfArchive(a)

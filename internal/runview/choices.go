@@ -44,7 +44,6 @@ func (s Summary) WithCall(r Run, call model.OperatorCall) Summary {
 			others = slices.Delete(others, same, same+1)
 		}
 	}
-	s.NeedsYou = true
 	s.Choices = append(offered, others...)
 	return s
 }

@@ -24,31 +24,24 @@ func servicesText(all []Health) string {
 	if len(all) == 0 {
 		return ""
 	}
-	var services, faults, healthy, unknown []string
+	var faults, unknown []string
 	for _, h := range all {
-		healthy = append(healthy, h.Healthy...)
 		unknown = append(unknown, h.Unknown...)
-		if len(h.Healthy) > 0 {
-			services = append(services, h.Service)
-		}
-		if len(h.Unhealthy) > 0 && !h.isDown() {
+		if len(h.Unhealthy) > 0 && !h.IsDown() {
 			faults = append(faults, h.Service+" is not healthy on "+list(h.Unhealthy))
 		}
 	}
 	if down := downServices(all); len(down) > 0 {
 		faults = slices.Insert(faults, 0, agree(down, "is", "are")+" healthy on no host")
 	}
-	healthy = slices.Compact(natural.Sorted(healthy))
 	unknown = slices.Compact(natural.Sorted(unknown))
 
-	var grounds []string
-	switch {
-	case len(faults) > 0:
-		grounds = append(grounds, strings.Join(faults, "; ")+", as last reported")
-	case len(unknown) == 0:
-		grounds = append(grounds, agree(services, "is", "are")+" healthy on "+everyHost(len(healthy))+", as last reported")
-	case len(healthy) > 0:
-		grounds = append(grounds, agree(services, "is", "are")+" healthy on "+list(healthy)+", as last reported")
+	grounds := faults
+	if len(faults) == 0 {
+		grounds = healthyTexts(all)
+	}
+	if len(grounds) > 0 {
+		grounds[len(grounds)-1] += ", as last reported"
 	}
 	if len(unknown) > 0 {
 		grounds = append(grounds, "the state of "+list(unknown)+" is unknown")
@@ -56,28 +49,49 @@ func servicesText(all []Health) string {
 	return verdict(all) + ": " + strings.Join(grounds, "; ")
 }
 
+// healthyTexts says where the services are healthy. Those with the same count or the same hosts share a text.
+func healthyTexts(all []Health) (texts []string) {
+	var places []string
+	services := map[string][]string{} // by place
+	for _, h := range all {
+		if len(h.Healthy) == 0 {
+			continue
+		}
+		place := list(h.Healthy)
+		if len(h.Unknown) == 0 {
+			place = everyHost(len(h.Healthy))
+		}
+		places = appendNew(places, place)
+		services[place] = append(services[place], h.Service)
+	}
+	for _, place := range places {
+		texts = append(texts, agree(services[place], "is", "are")+" healthy on "+place)
+	}
+	return natural.First(texts, few)
+}
+
 func downServices(all []Health) (down []string) {
 	for _, h := range all {
-		if h.isDown() {
+		if h.IsDown() {
 			down = append(down, h.Service)
 		}
 	}
 	return down
 }
 
-// addOutage calls for a person if a service is down after a run that needs nobody. A run at work may have stopped it on purpose.
+// addOutage gives the next step if a service is down after a run that is otherwise over. A run at work may have stopped it on purpose.
 func (s *Summary) addOutage(r Run) {
 	down := downServices(r.Health)
-	if len(down) == 0 || s.NeedsYou || !r.Ended() {
+	hasRepair := r.haltedInOutage() || slices.ContainsFunc(r.At(model.StepFailed), needsRepair)
+	if len(down) == 0 || hasRepair || r.hasCause(CauseStranded) || !r.Ended() {
 		return
 	}
-	s.NeedsYou = true
 	s.Next = "Check " + list(down) + " now, with `theseus service show " + down[0] + "`."
 }
 
 func verdict(all []Health) string {
 	switch {
-	case slices.ContainsFunc(all, Health.isDown):
+	case slices.ContainsFunc(all, Health.IsDown):
 		return "affected"
 	case slices.ContainsFunc(all, Health.isInDoubt):
 		return "may be affected"
@@ -87,8 +101,8 @@ func verdict(all []Health) string {
 	return "served"
 }
 
-// isDown reports whether every instance has reported a fault.
-func (h Health) isDown() bool { return len(h.Healthy)+len(h.Unknown) == 0 }
+// IsDown reports whether every instance has reported a fault.
+func (h Health) IsDown() bool { return len(h.Healthy)+len(h.Unknown) == 0 }
 
 // isInDoubt reports whether an instance has a fault, or no majority is known to be healthy. A faulty instance may be the leader.
 func (h Health) isInDoubt() bool { return len(h.Unhealthy) > 0 || len(h.Healthy) <= len(h.Unknown) }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -18,6 +17,7 @@ type Evidence struct {
 	Host  string   `json:"host,omitempty"`
 	Cause string   `json:"cause"`
 	Logs  []string `json:"logs,omitempty"` // each has the name of a unit, and its most telling lines
+	Job   string   `json:"job,omitempty"`  // the ID of the job whose log has more
 
 	service string // the one that has failed, if the cause begins with it
 	inBake  bool
@@ -97,6 +97,9 @@ func (e Evidence) isIn(text string) bool {
 	return strings.Contains(text, clauses(e.Cause)[0])
 }
 
+// quotes reports whether the cause has the text of an error.
+func (e Evidence) quotes(failure string) bool { return strings.Contains(e.Cause, CauseOf(failure)) }
+
 // failures returns the causes of a run's failed turns, or else of the run itself.
 func failures(r Run) (all []Evidence) {
 	for _, n := range r.Nodes {
@@ -112,9 +115,9 @@ func failures(r Run) (all []Evidence) {
 	if r.Status != "failed" || requested {
 		return all
 	}
-	final := legacy.WithRollbackCause(r.FinalState, r.RollBack, r.Transcript)
-	if _, cause, found := strings.Cut(final, "; cause: "); found && r.RollBack == model.BackDone {
-		final = cause
+	final := r.FinalState
+	if r.RollBack == model.BackDone && r.Failure != "" {
+		final = r.Failure
 	}
 	whole := parseReason("", final)
 	if final == "" || slices.ContainsFunc(all, func(e Evidence) bool { return e.String() == whole.Cause }) {

@@ -21,6 +21,9 @@ type Past struct {
 
 	Outcome model.Outcome `json:"outcome,omitempty"`
 	AskedBy string        `json:"asked-by,omitempty"` // the user who requested the rollback or the stop
+	// StartedBy is unknown for a run from before protocol level 13.
+	StartedBy string           `json:"started-by,omitempty"`
+	TakenBack *model.TakenBack `json:"taken-back,omitempty"`
 
 	Restart bool           `json:"restart,omitempty"` // a rolling restart of the service
 	Hosts   *model.HostRun `json:"hosts,omitempty"`   // a patch or a reboot

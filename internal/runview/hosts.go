@@ -49,8 +49,10 @@ func hostResult(r Run, n Node) string {
 		return "failed"
 	case n.At(model.StepFailed):
 		return "failed: " + failedWork(n)
-	case n.At(model.StepDone):
-		return "done: " + doneWork(r, w)
+	case n.At(model.StepDone), n.At(model.StepSkipped) && n.Earlier != nil:
+		return "done: " + doneWork(r, n.wholeWork())
+	case n.At(model.StepWaiting) && n.Earlier != nil:
+		return "keeps " + changesText(n.wholeWork(), n.Earlier.Packages) + " from an earlier try"
 	case n.At(model.StepWaiting) && r.Ended():
 		return "not changed"
 	case n.Overdue:

@@ -12,7 +12,7 @@ import (
 // This file describes the end of a patch, an undo or a reboot.
 
 func endedHostRun(r Run) Summary {
-	s := Summary{NeedsYou: r.NeedsOperator, Choices: commandsOf(r), LeftOut: leftOutOf(r)}
+	s := Summary{Choices: commandsOf(r), LeftOut: leftOutOf(r)}
 	failed := r.At(model.StepFailed)
 	switch {
 	case r.Status == "finished":
@@ -58,8 +58,9 @@ func (s *Summary) offerAfterGiveUp(r Run, n Node) {
 func finishedHostsText(r Run, leftOut []LeftOut) string {
 	var changed []Node
 	var installed []string
-	for _, n := range r.At(model.StepDone) {
-		if w := n.work(); !w.Empty() {
+	for _, n := range r.At(model.StepDone, model.StepSkipped) {
+		unchanged := n.At(model.StepSkipped) && n.Earlier == nil
+		if w := n.wholeWork(); !w.Empty() && !unchanged {
 			changed = append(changed, n)
 			installed = append(installed, sourcesOf(w, packageNames(w.Packages))...)
 		}
@@ -140,12 +141,20 @@ func failedHostText(r Run, n Node, all []string) string {
 		return brokeText(r, w, reason.service) + where + ", and was undone"
 	case undo == model.UndoFailed:
 		return r.subject() + " failed" + where + ", and so did its undo"
-	case reason.inBake:
-		return r.subject() + " failed in its bake" + where + ", and was not undone"
+	case w.Blame != nil && w.Blame.InBake, reason.inBake:
+		return r.subject() + " failed in its bake" + where + notUndone(r)
 	case len(w.Packages) > 0:
-		return r.subject() + " failed" + where + ", and was not undone"
+		return r.subject() + " failed" + where + notUndone(r)
 	}
 	return r.subject() + " failed" + where + " without changing a package"
+}
+
+// notUndone ends the headline of a patch that has not gone back by itself. In the history, a mark says whether an undo has followed.
+func notUndone(r Run) string {
+	if r.Past {
+		return ""
+	}
+	return ", and was not undone"
 }
 
 // culprit names the only suspect of a failed host, or returns "".
@@ -176,7 +185,7 @@ func notesAfterFailure(r Run) (notes []Note) {
 			"if that is not what you want, run `theseus host allow --run " + target.Short(r.ID) + "`"})
 	}
 	if r.Past {
-		notes = append(notes, Note{Text: "this was the state at the run's end; `theseus run list` shows later runs, such as an undo"})
+		notes = append(notes, Note{Text: "this was the state at the run's end"})
 	}
 	return notes
 }

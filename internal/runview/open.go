@@ -14,7 +14,7 @@ import (
 // This file describes a run that has not ended.
 
 func openRun(r Run) Summary {
-	s := Summary{NeedsYou: r.NeedsOperator, Choices: choicesOf(r)}
+	s := Summary{Choices: choicesOf(r)}
 	if causes := r.AllCauses(); len(causes) > 0 && s.explain(r, causes[0]) {
 		s.addLaterWaits(causes[1:])
 		return s
@@ -101,11 +101,9 @@ func (s *Summary) explain(r Run, c Cause) bool {
 			"A host has not returned from its turn.")
 		s.Next = "Check the console of " + list(c.Hosts) + " now. The run goes on by itself once the host is back."
 		s.Choices = commandsOf(r)
-		s.NeedsYou = true
 	case CausePaused:
 		s.Headline = headline(r.subject()+" is paused by "+c.Name+".", r.subject()+" is paused.")
 		s.Next = "Check the cluster. No further turn begins until you resume the run."
-		s.NeedsYou = true
 	case CauseBake:
 		s.Headline = headline(r.subject()+" bakes on "+list(c.Hosts)+": "+c.Baked+" have passed.", r.subject()+" bakes.")
 		s.Next = cmp.Or(sentence(thenText(r.wait())), waitText(r.wait()))
@@ -138,7 +136,6 @@ func (s *Summary) explain(r Run, c Cause) bool {
 			"A host has lost a way back that the plan showed.")
 		s.Next = "Nothing has stopped there. Go on without that way back; or stop the run, remove the cause, and start again."
 		s.Evidence = []Evidence{parseReason("", c.Detail)}
-		s.NeedsYou = true
 	case CauseMigration:
 		s.failMigration(r, c)
 	default:

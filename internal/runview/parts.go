@@ -52,6 +52,8 @@ const (
 	CauseUnfinished CauseKind = "unfinished-migration" // the run was rolled back after this migration had begun or was left out
 	// CauseOutage means that the run has failed after an offline migration, and that no undo has run.
 	CauseOutage CauseKind = "outage"
+	// CauseHalted means that the run has failed in an outage before any migration, and that no rollback has run.
+	CauseHalted CauseKind = "halted-outage"
 	// CauseStranded means that Hosts stay stopped after a rollback, because they lack the old version.
 	CauseStranded CauseKind = "stranded"
 )

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -37,13 +38,20 @@ func Decode(profile json.RawMessage) (Run, error) {
 		return Run{}, fmt.Errorf("read the state of the run: %w", err)
 	}
 	r := decoded.Params.Run
+	if r.StagedBy == "" && r.RollBack != "" { // the release that is being upgraded has only the transcript
+		r.Failure = legacy.RollbackCause(r.Transcript)
+	}
 	switch {
+	case r.Summary != nil: // release 1.7 has the whole answer only there
+		r.NeedsOperator = r.Summary.NeedsYou
 	case decoded.Params.Known != nil:
 		r.NeedsOperator = *decoded.Params.Known
 	case r.Status == "failed":
 		r.NeedsOperator = r.AskedBy == "" || r.RollBack == model.BackFailed
 	case r.WaitingFor != nil:
 		r.NeedsOperator = r.WaitingFor.ForOperator()
+	default:
+		r.NeedsOperator = r.Paused != nil
 	}
 	return r, nil
 }

@@ -6,6 +6,7 @@ package runview
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/model"
@@ -26,6 +27,8 @@ type Run struct {
 	Progress  int           `json:"progress"`      // percent
 	Started   string        `json:"started,omitzero"`
 	Runs      int           `json:"runs,omitzero"` // the number of starts
+	StagedBy  string        `json:"staged-by,omitzero"`
+	StartedBy string        `json:"started-by,omitzero"` // unknown for a run from before protocol level 13
 
 	Nodes      []Node     `json:"nodes"`
 	Transcript []string   `json:"transcript"`
@@ -34,12 +37,16 @@ type Run struct {
 	FinalState string     `json:"final-state,omitzero"` // the stored result, in one line
 	Issues     []string   `json:"issues"`
 
+	Failure         string                 `json:"failure,omitzero"` // that has preceded the rollback
+	FailedMigration *model.FailedMigration `json:"failed-migration,omitzero"`
+	TakenBack       *model.TakenBack       `json:"taken-back,omitzero"`
+
 	WorkingNode   string      `json:"working-node,omitzero"` // the API address of a member with a turn
 	WorkingState  string      `json:"working-state,omitzero"`
 	ExpectedEnd   string      `json:"expected-end,omitzero"`
 	WaitingFor    *WaitingFor `json:"waiting-for,omitzero"`
-	Causes        []Cause     `json:"causes,omitzero"` // of the wait, as far as they are typed; see AllCauses
-	NeedsOperator bool        `json:"needs-operator"`
+	Causes        []Cause     `json:"causes,omitzero"`  // of the wait, as far as they are typed; see AllCauses
+	NeedsOperator bool        `json:"needs-operator"`   // see report.NeedsPerson
 	Actions       []Action    `json:"actions,omitzero"` // set by report.ProfileOf
 	Health        []Health    `json:"health,omitzero"`  // of all services, now
 
@@ -73,7 +80,7 @@ type Run struct {
 	Hosts      *model.HostRun   `json:"hosts,omitzero"`
 	Omitted    []string         `json:"omitted,omitzero"` // the names of the hosts that were excluded, or were not ready
 	Superseded []string         `json:"superseded,omitzero"`
-	Withheld   []model.Withheld `json:"withheld,omitzero"` // see EntriesAmong; set once the run has ended
+	Withheld   []model.Withheld `json:"withheld,omitzero"` // see hostrun.EntriesAmong; as at the run's end
 
 	Summary *Summary `json:"summary,omitzero"` // set by Profile
 }
@@ -91,9 +98,10 @@ type Node struct {
 	Attempt int    `json:"attempt"`
 	Service string `json:"service,omitempty"` // the service that Version and Image refer to
 
-	DebVersion string          `json:"deb-version,omitempty"`
-	Host       *model.HostWork `json:"host,omitempty"` // in a patch or a reboot
-	// KeptBack holds the present model.PackageChange.LeftOut by package, for those of Host.LeftOut that the host still lists.
+	DebVersion string             `json:"deb-version,omitempty"`
+	Host       *model.HostWork    `json:"host,omitempty"`    // in a patch or a reboot
+	Earlier    *model.KeptUpdates `json:"earlier,omitempty"` // from its failed turns in earlier tries
+	// KeptBack holds model.PackageChange.LeftOut by package, for those of Host.LeftOut that the host listed at the run's end.
 	KeptBack  map[string]string `json:"kept-back,omitempty"`
 	First     bool              `json:"first,omitempty"`
 	Waits     string            `json:"waits,omitempty"`
@@ -116,6 +124,20 @@ func (n Node) InTurn() bool {
 
 // work returns the host's work, which is empty before its checks and in a run that is not of hosts.
 func (n Node) work() model.HostWork { return *cmp.Or(n.Host, &model.HostWork{}) }
+
+// wholeWork is like work, with the updates that the host has kept from earlier tries.
+func (n Node) wholeWork() model.HostWork {
+	w := n.work()
+	if n.Earlier == nil {
+		return w
+	}
+	w.Packages = slices.Concat(n.Earlier.Packages, w.Packages)
+	sources := map[string]string{}
+	maps.Copy(sources, n.Earlier.Sources)
+	maps.Copy(sources, w.Sources)
+	w.Sources = sources
+	return w
+}
 
 // At returns the members that are in one of the steps.
 func (r Run) At(steps ...model.Step) (found []Node) {

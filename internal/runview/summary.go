@@ -16,6 +16,7 @@ type Summary struct {
 	Next     string   `json:"next,omitempty"` // the operator's next step, or else the run's
 	Choices  []Choice `json:"choices,omitempty"`
 
+	Marks   []string    `json:"marks,omitempty"` // later events, such as an undo
 	Hosts   []HostGroup `json:"hosts,omitempty"`
 	LeftOut []LeftOut   `json:"left-out,omitempty"`
 	Notes   []Note      `json:"notes,omitempty"`  // warnings, and work that remains
@@ -47,10 +48,13 @@ func Summarize(r Run) Summary {
 	default:
 		s = endedUpgrade(r)
 	}
+	s.NeedsYou = r.NeedsOperator
 	s.Clients = servicesText(r.Health)
 	s.Probes = probesText(r)
 	s.addOutage(r)
 	s.Evidence = append(s.Evidence, failures(r)...)
+	s.addEarlierFailures(r)
+	s.addMarks(r)
 	for _, n := range r.Nodes {
 		s.addHost(n, resultOf(r, n))
 		for _, note := range notesOf(r, n) {

@@ -111,7 +111,9 @@ func TestServicesText(t *testing.T) {
 		{[]Health{{Service: "a", Healthy: n1, Unknown: n2}},
 			"may be affected: a is healthy on n1, as last reported; the state of n2 is unknown"},
 		{[]Health{{Service: "a", Healthy: both}, {Service: "b", Unknown: n3}},
-			"may be affected: a is healthy on n1 and n2, as last reported; the state of n3 is unknown"},
+			"may be affected: a is healthy on all 2 hosts, as last reported; the state of n3 is unknown"},
+		{[]Health{{Service: "a", Healthy: both}, {Service: "b", Healthy: n3}, {Service: "c", Healthy: both}},
+			"served: a and c are healthy on all 2 hosts; b is healthy on the only host, as last reported"},
 		{[]Health{{Service: "a", Unknown: both}}, "may be affected: the state of n1 and n2 is unknown"},
 		{[]Health{{Service: "a", Healthy: both, Unhealthy: n3}}, "may be affected: a is not healthy on n3, as last reported"},
 		{[]Health{{Service: "a", Unhealthy: both}, {Service: "b", Healthy: both}}, "affected: a is healthy on no host, as last reported"},
@@ -124,13 +126,14 @@ func TestServicesText(t *testing.T) {
 
 func TestSummarize_AfterTheEnd(t *testing.T) {
 	undo := Run{ID: "u", Status: "failed", Hosts: &model.HostRun{Patch: true, Undo: true}, Nodes: []Node{{Name: "n1", Step: "waiting"}}}
-	undo.Withheld = undo.EntriesAmong([]model.Withheld{{Run: "u"}, {Run: "u"}, {Run: "earlier"}, {By: "eve"}})
+	undo.Withheld = []model.Withheld{{Run: "u"}, {Run: "u"}, {Run: "earlier"}, {By: "eve"}}
 	past := failedPatch("it has failed", func(*model.HostWork) {})
 	past.Past = true
 	undoable := failedPatch("it has failed", func(*model.HostWork) {})
 	undoable.ID = "p"
 	undoable.WaitingFor = &WaitingFor{Choices: []string{"theseus run undo p"}}
 	down := Run{Status: "finished", Hosts: &model.HostRun{Patch: true}, Health: []Health{{Service: "a", Unhealthy: []string{"n1"}}}}
+	down.NeedsOperator = true
 	for want, r := range map[string]Run{
 		"this undo has withheld 2 versions from later patches": undo,
 		"this was the state at the run's end":                  past,

@@ -17,6 +17,7 @@ func (s Summary) Text() string {
 			}
 		}
 	}
+	add("Later: ", s.Marks...)
 	add("Clients: ", s.ClientsLine())
 	add("", NeedsYouLine(s.NeedsYou))
 	add("Next: ", s.Next)

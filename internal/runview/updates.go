@@ -101,33 +101,6 @@ func (r Run) withheldByUndo() (found []model.Withheld) {
 	return found
 }
 
-// EntriesAmong returns those of the cluster's entries that the run has made, or that are about its suspects or the packages
-// that it has left out.
-func (r Run) EntriesAmong(all []model.Withheld) (own []model.Withheld) {
-	names := map[string]bool{}
-	for _, n := range r.Nodes {
-		w := n.work()
-		packages := slices.Clone(w.Withheld)
-		for _, u := range w.NotAdmitted {
-			packages = append(packages, u.Packages...)
-		}
-		if n.At(model.StepFailed) {
-			packages = append(packages, packageNames(hostrun.Suspects(w))...)
-		}
-		for _, name := range packages {
-			names[bareName(name)] = true
-			names[sourceOf(w, name)] = true
-		}
-	}
-	for _, entry := range all {
-		made := entry.Run != "" && entry.Run == r.ID
-		if made || names[entry.Package] || names[entry.Source] {
-			own = append(own, entry)
-		}
-	}
-	return own
-}
-
 func (r Run) judgedReason(w model.HostWork, u model.JudgedUpdate) string {
 	if u.State == model.UpdateWithheld && len(u.Packages) > 0 {
 		return r.withheldReason(w, u.Packages[0])

@@ -11,7 +11,7 @@ import (
 // This file describes the end of an upgrade or a restart.
 
 func endedUpgrade(r Run) Summary {
-	s := Summary{NeedsYou: r.NeedsOperator, Choices: choicesOf(r), Next: waitText(r.wait())}
+	s := Summary{Choices: choicesOf(r), Next: waitText(r.wait())}
 	if why := r.wait().Why; why != "" {
 		s.Evidence = []Evidence{parseReason("", why)}
 	}
@@ -32,12 +32,10 @@ func endedUpgrade(r Run) Summary {
 			s.Notes = append(s.Notes, Note{Text: "the data from before the undo is in " + c.Path + " on " + c.Member})
 		}
 		if i := slices.IndexFunc(r.Causes, func(c Cause) bool { return c.Kind == CauseStranded }); i >= 0 {
-			s.NeedsYou = true
 			s.Next = sentences(r.product()+" stays stopped on "+list(r.Causes[i].Hosts)+", which has never had the old version",
 				"Upgrade again; or release the service there, and adopt the old version")
 		}
 		if len(r.Causes) > 0 && r.Causes[0].Kind == CauseUnfinished {
-			s.NeedsYou = true
 			s.Next = sentences("Check now that the old version works with the data, which may be migrated in part", s.Next)
 		}
 	case len(r.Causes) > 0 && r.Causes[0].Kind == CauseMigration:
@@ -67,7 +65,7 @@ func failedUpgradeText(r Run) string {
 	case r.haltedInOutage():
 		return headline(r.subject()+" has failed, and its migration is not undone.",
 			"The upgrade has failed, and its migration is not undone.")
-	case r.RollBack == model.BackFailed:
+	case r.RollBack == model.BackFailed && !r.hasCause(CauseHalted):
 		return headline("The rollback of " + r.product() + " has failed.")
 	case r.RollBack == model.BackDone && r.AskedBy != "":
 		return headline(r.product()+back+", as "+r.AskedBy+" asked.", r.product()+back+".")
@@ -90,7 +88,11 @@ func failedUpgradeText(r Run) string {
 	return headline(sentences(text, others), sentences(short, others), sentence(text), r.subject()+" has failed.")
 }
 
-func (r Run) haltedInOutage() bool { return len(r.Causes) > 0 && r.Causes[0].Kind == CauseOutage }
+func (r Run) haltedInOutage() bool { return r.hasCause(CauseOutage) }
+
+func (r Run) hasCause(kind CauseKind) bool {
+	return slices.ContainsFunc(r.Causes, func(c Cause) bool { return c.Kind == kind })
+}
 
 // offers reports whether a subcommand of `theseus system upgrade` is among the choices.
 func offers(choices []Choice, verb string) bool {
@@ -101,7 +103,9 @@ func nextAfterFailedUpgrade(r Run, choices []Choice) string {
 	reverted := r.At(model.StepReverted)
 	ahead := r.At(model.StepDone)
 	switch {
-	case !r.NeedsOperator && r.RollBack == model.BackDone && offers(choices, "unstage"):
+	case r.Past:
+		return ""
+	case r.RollBack == model.BackDone && r.AskedBy != "" && offers(choices, "unstage"):
 		return "The package stays staged until you delete it or start it again."
 	case !r.NeedsOperator:
 		return ""

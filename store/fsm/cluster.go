@@ -132,6 +132,9 @@ func reportMember(e entry, c MemberReport) error {
 	if err := dropReleasedPoints(e, before); err != nil {
 		return err
 	}
+	if err := dropRecovered(e, c.Member); err != nil {
+		return err
+	}
 	return settleOutages(e)
 }
 
@@ -171,6 +174,9 @@ func removeMember(e entry, c MemberRemove) error {
 		return err
 	}
 	if err := putMaintenance(e, c.ID, nil); err != nil {
+		return err
+	}
+	if err := dropRecovered(e, model.Member{ID: c.ID}); err != nil {
 		return err
 	}
 	if err := e.tx.Bucket(bucketRecords).Delete(receivedKey(c.ID)); err != nil {

@@ -154,7 +154,7 @@ func startScheduled(e entry, c ScheduleDue) error {
 	if err != nil {
 		return err
 	}
-	return startUpgrade(e, UpgradeStart{ID: c.ID, Options: c.Schedule.Options, Members: c.Members, Note: c.Note})
+	return startUpgrade(e, UpgradeStart{ID: c.ID, Options: c.Schedule.Options, Members: c.Members, Note: c.Note, By: c.Schedule.By})
 }
 
 // setScheduleIssues records the issues of a scheduled start. It does nothing for a schedule made at an

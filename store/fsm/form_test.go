@@ -46,6 +46,7 @@ func storedRecords() map[string]reflect.Type {
 		"approval":         reflect.TypeFor[proof.Approval](),
 		"audit":            reflect.TypeFor[model.Act](),
 		"holds":            reflect.TypeFor[hold.Record](),
+		"left-down":        reflect.TypeFor[model.LeftDown](),
 		"migration-record": reflect.TypeFor[model.MigrationRecord](),
 		"owed-migration":   reflect.TypeFor[model.OwedMigration](),
 		"preparation":      reflect.TypeFor[model.Preparation](),

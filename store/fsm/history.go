@@ -44,6 +44,12 @@ func addToHistory(e entry, u model.Upgrade) error {
 	if err := noteReceived(e, &u); err != nil {
 		return err
 	}
+	if err := keepResult(e, &u); err != nil {
+		return err
+	}
+	if err := noteLeftDown(e, &u); err != nil {
+		return err
+	}
 	key := historyKey(e.index)
 	for b.estate && e.tx.Bucket(bucketHistory).Get(key) != nil { // one command may end several runs
 		key = append(key, '+')

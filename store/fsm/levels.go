@@ -78,6 +78,7 @@ type behaviour struct {
 	// From level 13.
 	observesOutages  bool // see model.Outage.Observed and model.DataPoint
 	confirmsAttempts bool // see model.MigrationTarget.Ran
+	keepsResults     bool // see model.RunResult and model.LeftDown
 }
 
 func behaviourAt(level int) behaviour {
@@ -108,6 +109,7 @@ func behaviourAt(level int) behaviour {
 
 		observesOutages:  level >= WayBackLevel,
 		confirmsAttempts: level >= WayBackLevel,
+		keepsResults:     level >= WayBackLevel,
 	}
 }
 

@@ -248,6 +248,9 @@ func updateHold(e entry, u *model.Upgrade) error {
 // endMigration ends the active job of an upgrade that is rolled back, stopped or restarted. If forget is set,
 // it also clears the finished migrations.
 func endMigration(e entry, u *model.Upgrade, forget bool, note string) error {
+	if err := keepFailedMigration(e, u); err != nil {
+		return err
+	}
 	id := u.Job
 	u.Job = ""
 	if forget {

@@ -252,6 +252,7 @@ func (v *View) Check() error {
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
 		func() error { _, err := listPrefix[received.Host](tx, bucketRecords, receivedKey("")); return err },
+		func() error { _, err := v.LeftDown(); return err },
 		func() error { _, err := v.AlertServers(); return err },
 		func() error { _, err := listPrefix[[]proof.Approval](tx, bucketRecords, keyRunApprovals); return err },
 		func() error { _, err := v.Troubles(); return err },

@@ -24,6 +24,8 @@ type UpgradeRevert struct {
 	From  model.Phase `json:"from"`
 	Going []string    `json:"going"` // by Progress.Key
 	Note  string      `json:"note"`
+	// Cause is the failure that starts an automatic rollback.
+	Cause string `json:"cause,omitempty" level:"13"`
 }
 
 // UpgradeReverted ends a rollback, successful or not. Floor is the version that the members now run.
@@ -71,7 +73,7 @@ func askRollback(e entry, c UpgradeRollback) error {
 			return ErrConflict
 		}
 		u.Rollback, u.Paused = c.By, nil
-		return nil
+		return keepFailedMigration(e, u) // the job of an undo takes its place
 	})
 }
 
@@ -108,6 +110,7 @@ func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 		if b.recordsRequester {
 			u.Asked = u.Rollback
 		}
+		keepRollbackCause(b, u, c.Cause)
 		u.Phase, u.Since, u.Wait = model.PhaseReverting, e.at, model.Wait{}
 		u.Soaked, u.SoakedAt = 0, ""
 		u.Rollback, u.Paused, u.Final, u.Ended, u.Back = "", nil, "", "", ""

@@ -252,7 +252,7 @@ func addRun(e entry, u model.Upgrade, note string) error {
 	if err != nil {
 		return err
 	}
-	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: note})
+	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: note, By: u.By})
 }
 
 // vacate moves the runs that are over to the history, before the next one is put on record.

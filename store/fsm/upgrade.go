@@ -22,6 +22,7 @@ type UpgradeStart struct {
 	Options model.Options    `json:"options"`
 	Members []model.Progress `json:"members"` // the plan
 	Note    string           `json:"note"`
+	By      string           `json:"by,omitempty" level:"13"`
 }
 
 // UpgradeMove is a compare-and-set on an upgrade's phase.
@@ -107,6 +108,10 @@ func startUpgrade(e entry, c UpgradeStart) error {
 				return err
 			}
 		}
+		if b.keepsResults {
+			keepUpdates(u)
+			u.StartedBy = c.By
+		}
 		if u.Bake != nil && slices.Equal(u.Options.First, c.Options.First) && ownsBakeTime(b, u) {
 			u.Bake = &model.Bake{Passed: u.Bake.Passed, At: e.at} // counts unless a first host takes another turn
 		} else {
@@ -140,6 +145,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		if err := recordRequired(e, u); err != nil {
 			return err
 		}
+		u.Result = nil
 		u.Runs++
 		if u.Runs == 1 || b.historyPerRun {
 			u.Started = e.at
@@ -355,8 +361,14 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 		return err
 	}
 	before := positionOf(&u, member)
+	ended := u.Ended
 	if err := change(&u); err != nil {
 		return err
+	}
+	if u.Ended != ended && u.Ended != "" {
+		if err := keepResult(e, &u); err != nil {
+			return err
+		}
 	}
 	if err := e.appendLine(&u, before, member, note); err != nil {
 		return err

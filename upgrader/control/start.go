@@ -42,7 +42,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if later {
 		return s.schedule(ctx, p, options, o.At, by)
 	}
-	err = s.start(ctx, p, options, start.Note(p, options, by)+start.Accepted(by, found))
+	err = s.start(ctx, p, options, by, found)
 	if errors.Is(err, fsm.ErrConflict) {
 		return s.afterLostRace(p, o)
 	}
@@ -78,12 +78,17 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 	if err := preflight.Refuse(found); err != nil {
 		return err
 	}
-	return explainConflict(s.start(ctx, p, options, start.Note(p, options, by)+start.Accepted(by, found)), "repeated")
+	return explainConflict(s.start(ctx, p, options, by, found), "repeated")
 }
 
-// start proposes the start.
-func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, note string) error {
-	return s.propose(ctx, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.RowsFor(p, o), Note: note})
+// start proposes the start. accepted holds the findings that do not refuse it.
+func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, by string, accepted []model.Finding) error {
+	c := fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.RowsFor(p, o),
+		Note: start.Note(p, o, by) + start.Accepted(by, accepted)}
+	if p.Cluster.Level >= fsm.WayBackLevel {
+		c.By = by
+	}
+	return s.propose(ctx, fsm.OpUpgradeStart, c)
 }
 
 // afterLostRace handles a start that conflicted with a concurrent request. It returns no error if

@@ -24,8 +24,10 @@ type Picture struct {
 	NoLeader string                  // why this member knows no leader, or ""; for display only
 	Former   map[string]model.Member // Members and the removed members of some runs; see Shown
 	Past     []model.Upgrade         // ended upgrades; loaded only by WithPast
-	LeftOut  LeftOut                 // for display only; see ReadLeftOut
+	LeftOut  model.LeftOutReasons    // for display only; see ReadLeftOut
 	Troubles fsm.Troubles            // for display only
+	Calls    []model.OperatorCall    // why patching needs a person; for display only
+	LeftDown []model.LeftDown
 
 	Parked       []model.Upgrade    // finished upgrades of services that a host has yet to catch up with
 	Maintenance  *model.Maintenance // the oldest maintenance, or nil
@@ -210,6 +212,9 @@ func Read(v *fsm.View) (p Picture, err error) {
 		return p, err
 	}
 	if p.ServiceData, err = v.ServiceData(); err != nil {
+		return p, err
+	}
+	if p.LeftDown, err = v.LeftDown(); err != nil {
 		return p, err
 	}
 	if p.ReleaseJob, err = JobAtWork(v, p.Release); err != nil {

@@ -95,18 +95,9 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 }
 
 func (s *Sender) send(ctx context.Context, r model.Receiver, n model.Notice) error {
-	run, err := fsm.Read(s.Records, func(v *fsm.View) (*model.Upgrade, error) { return troubledRun(v, n) })
+	n, err := s.withAnswer(n)
 	if err != nil {
 		return err
-	}
-	n.About.NeedsOperator = needsOperator(n, run)
-	mayHaveCall := n.About.NeedsOperator || n.Type == model.NoticeWaiting
-	if mayHaveCall && run != nil && s.Hosts != nil {
-		patching, err := s.Hosts.Patching(time.Now())
-		if err != nil {
-			return err
-		}
-		n = withCall(n, run, patching.Calls)
 	}
 	n.Text = scrub.WithoutQuotes(n.Text)
 	n.About.Reason = scrub.WithoutQuotes(n.About.Reason)

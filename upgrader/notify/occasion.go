@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -21,10 +20,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
-
-// blockedThreshold is how long an upgrade must be blocked before operators are notified. Most blocks clear
-// sooner.
-const blockedThreshold = 5 * time.Minute
 
 // dueNotices returns the messages for the runs on record and the newest ones in the history. It is
 // deterministic, so all members derive the same messages. Those about a run's end or wait get their text from withText.
@@ -94,7 +89,7 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		if u.Asked != "" {
 			n.Type = model.NoticeRolledBack
 		}
-		n.About.Reason = legacy.WithRollbackCause(rollbackReason(u), u.Back, u.Transcript)
+		n.About.Reason = report.WithRollbackCause(rollbackReason(u), u)
 	default:
 		return nil
 	}
@@ -145,7 +140,7 @@ func waiting(p ledger.Picture) []model.Notice {
 		key = u.Wait.For + commands(w) // avoid Since, which shifts a little whenever the wait is recorded
 	}
 	if !w.ForOperator() {
-		if report.Obstructed(u) == "" || u.Wait.Passed < blockedThreshold {
+		if report.Obstructed(u) == "" || u.Wait.Passed < report.BlockedThreshold {
 			return nil
 		}
 		key = u.Wait.For

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
@@ -29,7 +30,7 @@ func TestDueNotices_ByState(t *testing.T) {
 		{"staged", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Started = model.PhaseStaged, "" }), nil, ""},
 		{"under way", sample.Rollout(), nil, ""},
 		{"blocked for a moment", sample.Asking(sample.Rollout(), blocked(time.Minute)), nil, ""},
-		{"blocked", sample.Asking(sample.Rollout(), blocked(blockedThreshold)), []string{model.NoticeWaiting}, "n3 is down"},
+		{"blocked", sample.Asking(sample.Rollout(), blocked(report.BlockedThreshold)), []string{model.NoticeWaiting}, "n3 is down"},
 		{"paused", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: "x"} }), []string{model.NoticeWaiting}, "theseus system upgrade resume"},
 		{"a member was reverted, and it failed", sample.Asking(sample.FailedWith(model.StepReverted), func(u *model.Upgrade) {
 			for i := range u.Members {

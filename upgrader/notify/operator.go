@@ -13,9 +13,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// needsOperator reports whether a person must act on a message. run is the message's run, or nil. The answer is not stored, so
-// it exists at every protocol level, and for a message that an earlier release has queued.
-func needsOperator(n model.Notice, run *model.Upgrade) bool {
+// announcesFault reports whether a message of its kind asks a person to act. run is the message's run, or nil. For a run that
+// is still on record, report.NeedsPerson has the last word.
+func announcesFault(n model.Notice, run *model.Upgrade) bool {
 	switch n.Type {
 	case model.NoticeFailed:
 		return run == nil || !kind.Of(run).Attention(run).Harmless
@@ -28,29 +28,54 @@ func needsOperator(n model.Notice, run *model.Upgrade) bool {
 	return false
 }
 
-// troubledRun returns the run whose failure or wait a message reports, or nil.
-func troubledRun(v *fsm.View, n model.Notice) (*model.Upgrade, error) {
-	if n.Type != model.NoticeFailed && n.Type != model.NoticeWaiting {
+// withAnswer says in a message whether a person must act now. The answer is not stored, so it exists at every protocol
+// level, and for a message that an earlier release has queued.
+func (s *Sender) withAnswer(n model.Notice) (model.Notice, error) {
+	ofRun := []string{model.NoticeFailed, model.NoticeWaiting, model.NoticeRolledBack, model.NoticeFinished}
+	if !slices.Contains(ofRun, n.Type) {
+		n.About.NeedsOperator = announcesFault(n, nil)
+		return n, nil
+	}
+	p, err := s.ledger().Look()
+	if err != nil {
+		return n, err
+	}
+	isRun := func(u *model.Upgrade) bool { return u.RunID() == n.About.Upgrade }
+	i := slices.IndexFunc(p.Runs(), isRun)
+	if i < 0 {
+		past, err := fsm.Read(s.Records, (*fsm.View).History)
+		var run *model.Upgrade
+		if u, found := fsm.HistoryItem(past, n.About.Upgrade); found {
+			run = &u
+		}
+		return withNeed(n, announcesFault(n, run)), err
+	}
+	run := p.Runs()[i]
+	if p, err = report.WithAlarms(p, s.Records, s.calls, run); err != nil {
+		return n, err
+	}
+	return withCall(withNeed(n, report.NeedsPerson(p.For(run))), run, p.Calls), nil
+}
+
+func (s *Sender) calls(now time.Time) ([]model.OperatorCall, error) {
+	if s.Hosts == nil {
 		return nil, nil
 	}
-	runs, err := v.Runs()
-	if err != nil {
-		return nil, err
-	}
-	history, err := v.History()
-	for i := range history {
-		runs = append(runs, &history[i])
-	}
-	if i := slices.IndexFunc(runs, func(u *model.Upgrade) bool { return u.RunID() == n.About.Upgrade }); i >= 0 {
-		return runs[i], nil
-	}
-	return nil, err
+	patching, err := s.Hosts.Patching(now)
+	return patching.Calls, err
+}
+
+// withNeed puts the answer into a message's data and its text, which was written when the message was queued.
+func withNeed(n model.Notice, needed bool) model.Notice {
+	n.About.NeedsOperator = needed
+	n.Text = strings.Replace(n.Text, runview.NeedsYouLine(!needed), runview.NeedsYouLine(needed), 1)
+	return n
 }
 
 // audible leaves out the messages of a quiet run that need no operator.
 func audible(run *model.Upgrade, all ...model.Notice) []model.Notice {
 	quiet := kind.Of(run).Attention(run).Quiet
-	return slices.DeleteFunc(all, func(n model.Notice) bool { return quiet && !needsOperator(n, run) })
+	return slices.DeleteFunc(all, func(n model.Notice) bool { return quiet && !announcesFault(n, run) })
 }
 
 // debounce returns how long a message must have been due before it is queued.
@@ -75,11 +100,9 @@ func withCall(n model.Notice, run *model.Upgrade, calls []model.OperatorCall) mo
 		return n
 	}
 	call := calls[i]
-	n.Text = strings.Replace(n.Text, runview.NeedsYouLine(false), runview.NeedsYouLine(true), 1)
 	if !strings.Contains(n.Text, call.Command) {
 		n.Text += "\nTo do: " + call.Text
 	}
-	n.About.NeedsOperator = true
 	if n.Type == model.NoticeFailed { // a wait has choices of its own
 		n.About.Choices = []string{call.Command}
 	}

@@ -3,8 +3,12 @@ package notify
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
@@ -22,7 +26,7 @@ func TestNeedsOperator_FailedPatch(t *testing.T) {
 			started(u)
 			all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()})
 			silent := undone && purpose == model.PatchSearch
-			if (len(all) == 0) != silent || !silent && needsOperator(all[0], u) == undone {
+			if (len(all) == 0) != silent || !silent && announcesFault(all[0], u) == undone {
 				t.Errorf("%s, undone %v: the messages are %+v", purpose, undone, all)
 			}
 			for _, n := range all {
@@ -37,7 +41,7 @@ func TestNeedsOperator_FailedPatch(t *testing.T) {
 
 func TestNeedsOperator_HostIsAway(t *testing.T) {
 	for _, kind := range []string{model.NoticeMemberDown, model.NoticePatchRefused, model.NoticeWaiting} {
-		if needsOperator(model.Notice{Type: kind, About: model.NoticeData{Choices: []string{"wait"}}}, nil) {
+		if announcesFault(model.Notice{Type: kind, About: model.NoticeData{Choices: []string{"wait"}}}, nil) {
 			t.Errorf("%s calls the operator", kind)
 		}
 	}
@@ -59,19 +63,33 @@ func TestSearch_ReportsItsResult(t *testing.T) {
 			t.Fatalf("with the suspects %s, the messages are %+v", suspects, all)
 		}
 		for _, n := range all {
-			if needsOperator(n, u) || !strings.HasPrefix(n.Text, "The update of bad failed on n1, and was undone.\nNeeds you: no\nNext: That is the bad update") {
+			if announcesFault(n, u) || !strings.HasPrefix(n.Text, "The update of bad failed on n1, and was undone.\nNeeds you: no\nNext: That is the bad update") {
 				t.Errorf("the message is %+v", n)
 			}
 		}
 	}
 }
 
-func TestNeedsOperator_WaitWithCall(t *testing.T) {
-	calls := []model.OperatorCall{{Run: "lost", Command: "theseus host give-up n1"}}
-	for id, want := range map[string]bool{"lost": true, "other": false} {
-		wait := model.Notice{Type: model.NoticeWaiting, About: model.NoticeData{Choices: []string{"wait"}}}
-		if n := withCall(wait, &model.Upgrade{ID: id}, calls); n.About.NeedsOperator != want || n.About.Choices[0] != "wait" {
-			t.Errorf("the wait of the run %s gives %+v", id, n.About)
+func TestNeedsOperator_AsOnTheScreen(t *testing.T) {
+	r := testrecords.New(t, fsm.Level)
+	r.Do(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "n1", Name: "n1"}})
+	r.Do(fsm.OpHostsStart, fsm.HostsStart{Upgrade: model.Upgrade{ID: "u", Phase: model.PhaseStaged,
+		Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Members: []model.Progress{{ID: "n1"}}}})
+	for run, want := range map[string]bool{"u": true, "other": false} {
+		s := New(Config{Records: r, Hosts: calling{{Run: run, Command: "theseus host give-up n1"}}})
+		wait := model.Notice{Type: model.NoticeWaiting, Text: runview.NeedsYouLine(!want),
+			About: model.NoticeData{Upgrade: "u", Choices: []string{"wait"}}}
+		n, err := s.withAnswer(wait)
+		if err != nil || n.About.NeedsOperator != want || n.About.Choices[0] != "wait" {
+			t.Errorf("a call for the run %s gives %+v, %v", run, n.About, err)
+		}
+		if !strings.HasPrefix(n.Text, runview.NeedsYouLine(want)) {
+			t.Errorf("a call for the run %s gives the text %q", run, n.Text)
 		}
 	}
 }
+
+// calling is an estate with some calls.
+type calling []model.OperatorCall
+
+func (c calling) Patching(time.Time) (model.Patching, error) { return model.Patching{Calls: c}, nil }

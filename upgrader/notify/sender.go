@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/report"
 )
 
 // Records is this member's copy of the cluster's records.
@@ -208,14 +209,14 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duratio
 	return min(soon, s.deliver(ctx, box, now)), nil
 }
 
-// lasting returns those of the messages that have been due for blockedThreshold.
+// lasting returns those of the messages that have been due for report.BlockedThreshold.
 func (s *Sender) lasting(due []model.Notice, now time.Time) []model.Notice {
 	before := s.held
 	s.held = map[string]time.Time{}
 	for _, n := range due {
 		s.held[n.ID] = cmp.Or(before[n.ID], now)
 	}
-	return slices.DeleteFunc(due, func(n model.Notice) bool { return now.Sub(s.held[n.ID]) < blockedThreshold })
+	return slices.DeleteFunc(due, func(n model.Notice) bool { return now.Sub(s.held[n.ID]) < report.BlockedThreshold })
 }
 
 // since returns the time at which a key was first seen.

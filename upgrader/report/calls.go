@@ -1,13 +1,15 @@
 package report
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// ServiceCalls returns those Issues about the services' data that wait for a person.
+// ServiceCalls returns the problems of services that wait for a person.
 func ServiceCalls(p ledger.Picture) (calls []string) {
 	p = p.Whole()
 	var idle []model.OwedMigration
@@ -21,5 +23,17 @@ func ServiceCalls(p ledger.Picture) (calls []string) {
 	for _, f := range serviceDataIssues(p) {
 		calls = append(calls, f.String())
 	}
+	calls = append(calls, leftDownIssues(p)...)
 	return calls
+}
+
+// leftDownIssues names the instances that an upgrade or a restart has left down. A run of hosts has a call for them.
+func leftDownIssues(p ledger.Picture) (all []string) {
+	for _, one := range p.LeftDown {
+		if !one.OfHosts {
+			all = append(all, fmt.Sprintf("%s: %s has not been healthy since the run %s failed there: repair it; see `theseus run show %[3]s`",
+				p.Members[one.Member].Name, one.Service, target.Short(one.Run)))
+		}
+	}
+	return all
 }

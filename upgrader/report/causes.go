@@ -21,8 +21,8 @@ func causesOf(p ledger.Picture) []runview.Cause {
 		return append(unfinishedCauses(p), strandedCauses(p)...)
 	}
 	waits := up.Phase == model.PhaseFailed || up.Phase == model.PhaseStaged
-	if waits && haltedBeforeUndo(up.Outage) {
-		return []runview.Cause{{Kind: runview.CauseOutage}}
+	if halted := haltCauses(up.Outage); waits && halted != nil {
+		return halted
 	}
 	goesOn := p.NoLeader == "" && !up.Stop && up.Rollback == "" && !up.Outage.Active()
 	if !goesOn || up.Phase == model.PhaseStaged || up.Phase == model.PhaseFailed {
@@ -55,6 +55,17 @@ func strandedCauses(p ledger.Picture) []runview.Cause {
 	}
 	slices.Sort(ids)
 	return []runview.Cause{{Kind: runview.CauseStranded, Hosts: shownNames(p, ids)}}
+}
+
+// haltCauses returns the cause of an outage that waits for an operator, unless its way back has failed. o may be nil.
+func haltCauses(o *model.Outage) []runview.Cause {
+	switch {
+	case haltedBeforeUndo(o):
+		return []runview.Cause{{Kind: runview.CauseOutage}}
+	case o != nil && o.Halted && !o.Stage.Back():
+		return []runview.Cause{{Kind: runview.CauseHalted}}
+	}
+	return nil
 }
 
 // haltedBeforeUndo reports whether an outage waits for an operator, and its way back has not changed the data.

@@ -101,12 +101,12 @@ func FiguresOf(p ledger.Picture) Figures {
 		f.Members = append(f.Members, one)
 	}
 	for _, up := range p.Runs() {
-		f.Runs = append(f.Runs, RunFigures{Run: recordedRun(p.For(up)), Stuck: stuck(p.For(up)), Unapproved: OnlyLacksApproval(p.For(up))})
+		f.Runs = append(f.Runs, RunFigures{Run: recordedRun(p.For(up)), Stuck: NeedsPerson(p.For(up)), Unapproved: OnlyLacksApproval(p.For(up))})
 	}
 	if up := p.Upgrade; up != nil {
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
-			Progress: float64(Percent(up)) / 100, Stuck: stuck(p), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
+			Progress: float64(Percent(up)) / 100, Stuck: NeedsPerson(p), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
 			KeepsBinary: !kind.Of(up).MovesCluster,
 			Began:       timetext.Stored(up.Started), Ended: timetext.Stored(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		if kind.Of(up).HasPasses {
@@ -120,30 +120,6 @@ func FiguresOf(p ledger.Picture) Figures {
 	}
 	slices.SortFunc(f.Members, func(a, b MemberFigures) int { return natural.Compare(a.Name, b.Name) })
 	return f
-}
-
-// stuck reports whether the run in p needs an operator, or is blocked by a fault that may not pass by itself.
-func stuck(p ledger.Picture) bool {
-	attention := kind.Of(p.Upgrade).Attention(p.Upgrade)
-	if attention.Harmless || Waiting(p) == nil {
-		return false
-	}
-	blocked := LastingObstacle(p) != "" && !attention.Patient
-	return p.NoLeader != "" || blocked || needsOperator(p)
-}
-
-// needsOperator reports whether only an operator can move the run in p on. It goes by the records alone, so an
-// election does not count.
-func needsOperator(p ledger.Picture) bool {
-	p = p.Whole()
-	up := p.Upgrade
-	settled := up.Asked != "" && outcomeOf(up) == model.OutcomeRolledBack // the operator has dealt with the failure
-	if settled || kind.Of(up).Attention(up).Harmless {
-		return false
-	}
-	p.NoLeader = ""
-	w := Waiting(p)
-	return w != nil && w.ForOperator()
 }
 
 func passFigures(p ledger.Picture) (all []PassFigures) {

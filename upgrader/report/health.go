@@ -10,12 +10,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// healthOf sorts the hosts of each service by their reports. r has its nodes and causes.
-func healthOf(p ledger.Picture, r runview.Run) (all []runview.Health) {
+// healthOf sorts the hosts of each service by their reports. causes are those of the run in p.
+func healthOf(p ledger.Picture, causes []runview.Cause) (all []runview.Health) {
 	members := slices.SortedFunc(maps.Values(p.Members), func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) })
 	byService := map[string]runview.Health{}
 	for _, m := range members {
-		out := isOut(p, r, m)
+		out := isOut(p, causes, m)
 		for _, in := range m.Services {
 			h := byService[in.Service]
 			h.Service = in.Service
@@ -37,11 +37,11 @@ func healthOf(p ledger.Picture, r runview.Run) (all []runview.Health) {
 }
 
 // isOut reports whether a member's last report may no longer hold.
-func isOut(p ledger.Picture, r runview.Run, m model.Member) bool {
+func isOut(p ledger.Picture, causes []runview.Cause, m model.Member) bool {
 	if p.Unable[m.ID] != "" || p.Troubles.DownSince(m.ID) != "" || p.MaintenanceOf(m.ID) != nil {
 		return true
 	}
-	for _, c := range r.AllCauses() {
+	for _, c := range causes {
 		silent := c.Kind == runview.CauseFirstDown || c.Kind == runview.CauseLost
 		if silent && slices.Contains(c.Hosts, m.Name) {
 			return true

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -27,6 +26,9 @@ type PastUpgrade struct {
 	Transcript []string     `json:"transcript"`
 	Members    []PastMember `json:"members"`
 	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
+
+	Summary         runview.Summary        `json:"summary"` // of this try, as it has ended
+	FailedMigration *model.FailedMigration `json:"failed-migration,omitempty"`
 
 	// Set only for an upgrade of services.
 	Passes         []servicePass         `json:"passes,omitempty"`
@@ -73,7 +75,9 @@ func History(v *fsm.View) ([]Past, error) {
 	}
 	list := []Past{}
 	for _, u := range all {
-		list = append(list, Summary(u, now))
+		entry := Summary(u, now)
+		entry.TakenBack = takenBack(ledger.Picture{Former: now, Past: all}, &u)
+		list = append(list, entry)
 	}
 	return list, nil
 }
@@ -84,7 +88,19 @@ func HistoryItem(v *fsm.View, id string) (PastUpgrade, error) {
 	if err != nil {
 		return PastUpgrade{}, err
 	}
-	return detailOf(u, members), nil
+	p := ledger.Picture{Former: ledger.ByID(members)}
+	if p.Past, err = v.History(); err != nil {
+		return PastUpgrade{}, err
+	}
+	if p.LeftOut, err = ledger.ReadLeftOut(v, &u); err != nil {
+		return PastUpgrade{}, err
+	}
+	view := PastView(p, u)
+	detail := detailOf(u, members)
+	detail.Summary = runview.Summarize(view)
+	detail.TakenBack = view.TakenBack
+	detail.FailedMigration = view.FailedMigration
+	return detail, nil
 }
 
 // HistoryLines returns the parsed transcript of an ended upgrade, or a NotFound problem.
@@ -132,22 +148,31 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 	return Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
-		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, Hosts: u.Archive.Hosts, FromLabel: from, ToLabel: to}
+		Outcome: pastOutcome(u), AskedBy: askedBy(&u), StartedBy: u.StartedBy,
+		Restart: u.Archive.Restart, Hosts: u.Archive.Hosts, FromLabel: from, ToLabel: to}
 }
 
 // pastFinal returns the final state. After a rollback whose cause it lacks, it adds the failures that preceded
 // the rollback, since a history entry has no member rows.
 func pastFinal(u model.Upgrade, now map[string]model.Member) string {
 	final := finalOf(&u, now)
-	if outcomeOf(&u) != model.OutcomeRolledBack || legacy.RollbackCause(u.Transcript) != "" {
+	failure := failureBeforeRollback(&u)
+	switch {
+	case outcomeOf(&u) != model.OutcomeRolledBack, u.Asked == "" && failure != "":
 		return final
+	case failure != "" && !slices.ContainsFunc(u.Members, revertedForFailure):
+		return final + "; it had failed: " + failure
 	}
 	for _, row := range u.Members {
-		if row.Step == model.StepReverted && row.Reason != "" {
+		if revertedForFailure(row) {
 			final += "; it had failed on " + cmp.Or(now[row.ID].Name, row.ID) + ": " + row.Reason
 		}
 	}
 	return final
+}
+
+func revertedForFailure(row model.Progress) bool {
+	return row.Step == model.StepReverted && row.Reason != ""
 }
 
 // pastOutcome is like outcomeOf, but also covers an upgrade that was unstaged midway.

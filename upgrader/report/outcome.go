@@ -36,7 +36,7 @@ func outcomeOf(up *model.Upgrade) model.Outcome {
 // state, since excluded members catch up later.
 func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Phase != model.PhaseFinished {
-		return legacy.WithRollbackCause(up.Final, up.Back, up.Transcript)
+		return WithRollbackCause(up.Final, up)
 	}
 	var behind []string
 	for _, row := range up.Members {
@@ -71,6 +71,37 @@ func finalNow(up *model.Upgrade, members map[string]model.Member) string {
 		return finalOf(&now, members) + "; not healthy now: " + strings.Join(unhealthy, ", ")
 	}
 	return finalOf(&now, members)
+}
+
+// failureBeforeRollback returns the failure that has preceded a run's rollback, or "".
+func failureBeforeRollback(up *model.Upgrade) string {
+	switch {
+	case up.Result != nil:
+		return up.Result.Cause
+	case up.Back == "":
+		return ""
+	}
+	return legacy.RollbackCause(up.Transcript) // it has begun before protocol level 13
+}
+
+// WithRollbackCause adds the cause of an automatic rollback that has ended to a text about it.
+func WithRollbackCause(text string, up *model.Upgrade) string {
+	cause := failureBeforeRollback(up)
+	switch {
+	case up.Back == "", up.Asked != "", strings.Contains(text, cause):
+		return text
+	case up.Back == model.BackFailed:
+		return text + "; cause of the rollback: " + cause
+	}
+	return text + "; cause: " + cause
+}
+
+// failedMigration returns the migration whose failure a run has not got over, or nil.
+func failedMigration(up *model.Upgrade) *model.FailedMigration {
+	if up.Result == nil || up.Result.Migration == nil || slices.Contains(up.Migrated, up.Result.Migration.Name) {
+		return nil
+	}
+	return up.Result.Migration
 }
 
 // askedBy returns the user who requested an upgrade's rollback or stop. It returns "" if the upgrade failed

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // States of one migration, or of all migrations of an upgrade.
@@ -277,6 +278,18 @@ func describeState(up *model.Upgrade, r model.MigrationReport, all []model.Job, 
 
 func rolledBackText(up *model.Upgrade) string {
 	return fmt.Sprintf("the upgrade to %s was rolled back, and its migrations ended: %s", up.Archive.Version, dataAfterRollback(up))
+}
+
+// migrationHasBegun reports whether the last try of a run may have changed data. The stages of an outage are lines about
+// migrations too, although it may end before its first one.
+func migrationHasBegun(up *model.Upgrade) bool {
+	mentioned := len(lastRun(up, transcript.KindMigration)) > 0
+	o := up.Outage
+	if o == nil || o.Stage == model.OutageUpgraded || len(up.Archive.MigrationsOf(model.Expand)) > 0 {
+		return mentioned
+	}
+	converted := o.Converted() || len(o.Undone) > 0
+	return mentioned && converted
 }
 
 func dataAfterRollback(up *model.Upgrade) string {

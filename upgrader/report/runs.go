@@ -19,6 +19,7 @@ import (
 
 // Runs returns the runs on record and those in the history, newest first. A repeated run is listed once.
 func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
+	p.Past = history
 	all := []model.Run{}
 	for _, up := range p.Runs() {
 		all = append(all, recordedRun(p.For(up)))
@@ -37,7 +38,7 @@ func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
 
 func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 	r := model.Run{ID: up.ID, Kind: kind.Noun(up), Hosts: []string{}, Title: strings.TrimPrefix(runName(up), "the "),
-		By: up.By, Starts: up.Runs, Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
+		By: up.By, StartedBy: up.StartedBy, Starts: up.Runs, Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
 	unfinished := map[string]bool{} // a host has one row for each service
 	for _, row := range up.Members {
 		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row) || dispatch.LeftBehind(row)
@@ -110,10 +111,12 @@ func detail(p ledger.Picture, r model.Run, final string) string {
 	if up.Archive.Hosts == nil {
 		return runview.CauseOf(final)
 	}
-	view := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts}
+	view := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
+		Past: !r.Open}
 	for _, row := range up.Members {
 		name := cmp.Or(p.Shown()[row.ID].Name, row.ID)
-		view.Nodes = append(view.Nodes, runview.Node{Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host, Withdrawn: row.Withdrawn})
+		view.Nodes = append(view.Nodes, runview.Node{Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
+			Earlier: earlierUpdates(up, row.ID), Withdrawn: row.Withdrawn})
 	}
 	addHosts(&view, p)
 	return runview.Summarize(view).Line()
@@ -126,31 +129,7 @@ func pastRun(p ledger.Picture, up model.Upgrade) model.Run {
 	r.Outcome = pastOutcome(up)
 	r.State = model.RunState(cmp.Or(string(r.Outcome), r.Status))
 	r.Detail = detail(p.For(&up), r, pastFinal(up, members))
-	return r
-}
-
-// PastProfile renders a run of the history in the form of the tracking profile.
-func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
-	return ProfileOf(PastView(p, up), []Action{})
-}
-
-// PastView is like View for a run of the history.
-func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
-	outcome := pastOutcome(up)
-	final := pastFinal(up, p.Shown())
-	up.Phase = model.Phase(pastStatus(up)) // a stopped run keeps its last phase
-	r := View(p.For(&up))
-	r.Past = true
-	r.Outcome = outcome
-	r.FinalState = final
-	r.Issues = []string{}
-	r.RollbackPossible = false
-	r.NeedsOperator = false
-	r.WaitingFor = nil
-	r.Causes = nil
-	r.Health = nil
-	r.Paused = nil
-	r.Staging = ""
+	r.TakenBack = takenBack(p, &up)
 	return r
 }
 

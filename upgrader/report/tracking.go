@@ -2,10 +2,10 @@ package report
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -24,28 +24,38 @@ func Profile(p ledger.Picture) model.Profile { return ProfileOf(View(p), nil) }
 // View returns the params of the tracking profile. Package status adds those that need more than the records.
 func View(p ledger.Picture) runview.Run {
 	p = p.Whole()
+	r := recordedView(p)
+	r.Issues = Issues(p)
+	r.NeedsOperator = NeedsPerson(p)
+	r.RollbackPossible = RollbackPossible(p)
+	addCourse(&r, p)
+	r.Health = healthOf(p, r.AllCauses())
+	return r
+}
+
+// recordedView returns those params that a run of the history has too.
+func recordedView(p ledger.Picture) runview.Run {
 	up := p.Upgrade
 	r := runview.Run{
-		ID:               up.ID,
-		Kind:             kind.Of(up).ID,
-		Service:          staging.Product,
-		Archive:          "sha256:" + up.Archive.Digest,
-		From:             up.From,
-		To:               up.Archive.Version,
-		Status:           up.Status(),
-		Outcome:          outcomeOf(up),
-		Completed:        up.Completed,
-		Progress:         Percent(up),
-		Nodes:            nodes(p),
-		Transcript:       append([]string{}, up.Transcript...),
-		HandOvers:        handOversOf(up),
-		Issues:           Issues(p),
-		NeedsOperator:    needsOperator(p),
-		RollbackPossible: RollbackPossible(p),
-		Restart:          up.Archive.Restart,
-		Hosts:            up.Archive.Hosts,
+		ID:         up.ID,
+		Kind:       kind.Of(up).ID,
+		Service:    staging.Product,
+		Archive:    "sha256:" + up.Archive.Digest,
+		From:       up.From,
+		To:         up.Archive.Version,
+		Status:     up.Status(),
+		Outcome:    outcomeOf(up),
+		Completed:  up.Completed,
+		Progress:   Percent(up),
+		Nodes:      nodes(p),
+		Transcript: append([]string{}, up.Transcript...),
+		HandOvers:  handOversOf(up),
+		StagedBy:   up.By,
+		StartedBy:  up.StartedBy,
+		Restart:    up.Archive.Restart,
+		Hosts:      up.Archive.Hosts,
 	}
-	addCourse(&r, p)
+	addResult(&r, p)
 	addRequests(&r, p)
 	if kind.Of(up).HasPasses {
 		addPasses(&r, p.Members, up)
@@ -53,11 +63,10 @@ func View(p ledger.Picture) runview.Run {
 	if r.Hosts != nil {
 		addHosts(&r, p)
 	}
-	r.Health = healthOf(p, r)
 	return r
 }
 
-// addCourse adds what the upgrade has done, does now, and waits for.
+// addCourse adds the upgrade's present state, and what it waits for.
 func addCourse(r *runview.Run, p ledger.Picture) {
 	up := p.Upgrade
 	if r.Ended() {
@@ -66,6 +75,13 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
 		r.WorkingNode, r.WorkingState = working(p)
 	}
+	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
+	r.Causes = causesOf(p)
+}
+
+// addResult adds what the upgrade has done.
+func addResult(r *runview.Run, p ledger.Picture) {
+	up := p.Upgrade
 	if up.Runs > 0 {
 		r.Started = up.Started
 		r.Runs = up.Runs
@@ -73,11 +89,11 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	if up.Proof != nil {
 		r.Proof = proofOf(p)
 	}
-	if len(lastRun(up, transcript.KindMigration)) > 0 {
+	if migrationHasBegun(up) {
 		r.DataAfterRollback = dataAfterRollback(up)
 	}
-	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
-	r.Causes = causesOf(p)
+	r.Failure = failureBeforeRollback(up)
+	r.FailedMigration = failedMigration(up)
 }
 
 // addRequests adds what operators have requested.
@@ -107,7 +123,7 @@ func addHosts(r *runview.Run, p ledger.Picture) {
 	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
 		r.Superseded = up.Bake.Superseded
 	}
-	r.Withheld = r.EntriesAmong(p.LeftOut.Withheld)
+	r.Withheld = hostrun.EntriesAmong(up, p.LeftOut.Withheld)
 	omitted := slices.Clone(up.Options.Exclude)
 	if r.Hosts.Scheduled != nil {
 		omitted = append(omitted, r.Hosts.Scheduled.LeftOut...)
@@ -183,7 +199,8 @@ func nodes(p ledger.Picture) []runview.Node {
 			ID: row.ID, Name: m.Name, API: m.API, Service: row.Service, First: slices.Contains(up.Options.First, row.ID),
 			Version: unit.Version, DebVersion: unit.DebVersion, Image: unit.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before,
-			Host: row.Host, KeptBack: keptBack(p, row), Waits: row.Waits, Overdue: overdue(up, row), Withdrawn: row.Withdrawn,
+			Host: row.Host, KeptBack: p.LeftOut.KeptBack[row.ID], Earlier: earlierUpdates(up, row.ID),
+			Waits: row.Waits, Overdue: overdue(up, row), Withdrawn: row.Withdrawn,
 			Claimed: row.Claimed, Settled: row.Settled, Steps: append([]runview.StepTime{}, steps[m.Name]...), Impact: impacts[row.ID],
 		})
 	}
@@ -191,14 +208,12 @@ func nodes(p ledger.Picture) []runview.Node {
 	return all
 }
 
-// keptBack returns the reasons for the packages that a host has left out.
-func keptBack(p ledger.Picture, row model.Progress) map[string]string {
-	if row.Host == nil {
-		return nil
+// earlierUpdates returns the updates that a host has kept from earlier tries, or nil.
+func earlierUpdates(up *model.Upgrade, id string) *model.KeptUpdates {
+	if kept, found := up.Kept[id]; found {
+		return &kept
 	}
-	reasons := maps.Clone(p.LeftOut.KeptBack[row.ID])
-	maps.DeleteFunc(reasons, func(name, _ string) bool { return !slices.Contains(row.Host.LeftOut, name) })
-	return reasons
+	return nil
 }
 
 // Percent returns an upgrade's progress. Finished members make up 90 percent, and verification the rest. A

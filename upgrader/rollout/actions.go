@@ -200,17 +200,20 @@ func skip(v Situation) Action {
 
 // TurnBack begins a rollback of every member that no longer runs its original image.
 func TurnBack(v Situation) Action {
-	note := legacy.RollingBack + pass.Origin(v.whole)
+	c := fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.rowsToRevert(), Note: legacy.RollingBack + pass.Origin(v.whole)}
 	if v.U.Rollback != "" {
-		note += ", asked by " + v.U.Rollback
+		c.Note += ", asked by " + v.U.Rollback
 	} else {
-		note += ": " + v.failure()
+		c.Note += ": " + v.failure()
+	}
+	if v.U.Rollback == "" && v.Level >= fsm.WayBackLevel {
+		c.Cause = v.failure()
 	}
 	op := fsm.OpRollbackBegin
 	if !v.mayWrite(op) {
 		op = fsm.OpUpgradeRevert
 	}
-	return Action{Op: op, Body: fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.rowsToRevert(), Note: note}}
+	return Action{Op: op, Body: c}
 }
 
 // rowsToRevert returns the keys of the rows that no longer run their original image. It includes hosts that have

@@ -53,6 +53,8 @@ type Config struct {
 	Instances func() (all []model.Instance, known bool)
 	// Host returns the state of this member's host, if that is enabled. It may be nil.
 	Host func() *model.HostStatus
+	// Calls returns the reasons why patching needs a person. It may be nil.
+	Calls func(now time.Time) ([]model.OperatorCall, error)
 	// Companions names the other units that an upgrade of services stops. It may be nil.
 	Companions func(ledger.Picture) []string
 }
@@ -70,11 +72,17 @@ func New(c Config) *Reader { return &Reader{Config: c, rendered: map[string]rend
 
 // rendered is a cached tracking profile, with the log index and member states that it was rendered for.
 type rendered struct {
+	at       time.Time
 	index    uint64
 	unable   map[string]string
 	noLeader string
 	profile  model.Profile
 	err      error
+}
+
+// isFresh reports whether time cannot have changed the profile much. A wait may come to need a person without a new record.
+func (r rendered) isFresh() bool {
+	return time.Since(r.at) < time.Second && !report.Outlived(r.profile)
 }
 
 func (r *Reader) look() (ledger.Picture, error) { return ledger.Ledger{Records: r.Records}.Look() }
@@ -90,10 +98,10 @@ func (r *Reader) ProfileOf(name string) (model.Profile, error) {
 	maps.DeleteFunc(r.rendered, func(_ string, old rendered) bool { return old.index != index })
 	last, known := r.rendered[name]
 	r.mu.Unlock()
-	if known && last.noLeader == noLeader && maps.Equal(last.unable, unable) && !report.Outlived(last.profile) {
+	if known && last.noLeader == noLeader && maps.Equal(last.unable, unable) && last.isFresh() {
 		return last.profile, last.err
 	}
-	last = rendered{index: index, unable: unable, noLeader: noLeader}
+	last = rendered{at: time.Now(), index: index, unable: unable, noLeader: noLeader}
 	last.profile, last.err = r.render(name, unable, noLeader)
 	if last.err == nil || name == "" { // a client may ask for any number of unknown names
 		r.mu.Lock()
@@ -127,9 +135,10 @@ func (r *Reader) renderPast(p ledger.Picture, name string) (model.Profile, error
 	}
 	for _, up := range past {
 		if target.Names(name, &up) {
-			if p.LeftOut, err = r.leftOut(&up); err != nil {
+			if p, err = r.forRun(p, &up); err != nil {
 				return model.Profile{}, err
 			}
+			p.Past = past
 			p, err = ledger.Ledger{Records: r.Records}.WithFormer(p, up)
 			return report.PastProfile(p, up), err
 		}
@@ -158,10 +167,7 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 		return model.Profile{}, err
 	}
 	p.NoLeader = noLeader
-	if p.LeftOut, err = r.leftOut(p.Upgrade); err != nil {
-		return model.Profile{}, err
-	}
-	if p.Troubles, err = fsm.Read(r.Records, (*fsm.View).Troubles); err != nil {
+	if p, err = r.forRun(p, p.Upgrade); err != nil {
 		return model.Profile{}, err
 	}
 	run := report.View(p)
@@ -176,8 +182,14 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 	return profile, err
 }
 
-func (r *Reader) leftOut(up *model.Upgrade) (ledger.LeftOut, error) {
-	return fsm.Read(r.Records, func(v *fsm.View) (ledger.LeftOut, error) { return ledger.ReadLeftOut(v, up) })
+// forRun adds the records that explain the result of a run, and say whether it needs a person.
+func (r *Reader) forRun(p ledger.Picture, up *model.Upgrade) (ledger.Picture, error) {
+	p, err := report.WithAlarms(p, r.Records, r.Calls, up)
+	if err != nil {
+		return p, err
+	}
+	p.LeftOut, err = fsm.Read(r.Records, func(v *fsm.View) (model.LeftOutReasons, error) { return ledger.ReadLeftOut(v, up) })
+	return p, err
 }
 
 // Issues returns the cluster's problems, whether or not an upgrade is staged.
@@ -227,6 +239,9 @@ func (r *Reader) Figures() (report.Figures, error) {
 		return report.Figures{}, err
 	}
 	p.Unable, p.NoLeader = r.unable(), r.Cluster.NoLeader()
+	if p, err = report.WithAlarms(p, r.Records, r.Calls, p.Runs()...); err != nil {
+		return report.Figures{}, err
+	}
 	f := report.FiguresOf(p)
 	if r.Instances != nil {
 		f.Instances, _ = r.Instances()

@@ -58,6 +58,7 @@ const buttons = {
   "given-up": [undo],
   "first-lost": [hostList, remove],
   "unrepaired": [stop],
+  "left-down": [services],
   "network": [undo, acceptLoss("network")],
   "losses": [undo, acceptLoss("losses")],
   "way-back": [acceptNoUndo, stop],

@@ -26,6 +26,7 @@ type facts struct {
 	suspects   []model.Withheld         // those of withheld that no schedule will search among
 	pending    []model.PackageChange    // of all hosts; read only if there are suspects
 	received   map[string]received.Host // read only for some hosts; see isDoubtful
+	recent     []model.Upgrade          // see addRecent
 }
 
 type coveredHost struct {
@@ -48,6 +49,9 @@ func (s *Service) readFacts(now time.Time) (facts, error) {
 			return f, err
 		}
 		if f.proofFacts, err = s.proofs.read(read, f.schedules); err != nil {
+			return f, err
+		}
+		if err := f.addRecent(read.View); err != nil {
 			return f, err
 		}
 		err = f.addHosts(read.View)

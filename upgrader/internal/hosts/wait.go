@@ -160,6 +160,11 @@ var (
 
 	afterDeadline = patience{"after `--deadline`", func(f facts, w wait) bool { return f.age(w.Since) >= f.ByID(w.Run).Options.Deadline }}
 
+	// A host whose installation has failed without a change normally reports its health within seconds.
+	onceIll = patience{"at once; after " + rollout.Span(repairGrace) + " if nothing was installed", func(f facts, w wait) bool {
+		return hostrun.NeedsOperator(f.ByID(w.Run)) || f.age(w.Since) >= repairGrace
+	}}
+
 	// A lost route, rule or container may take a minute to return.
 	afterMinute = patience{"within a minute", func(f facts, w wait) bool { return f.age(w.Since) >= time.Minute || afterDeadline.due(f, w) }}
 )

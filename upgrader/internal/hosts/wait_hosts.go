@@ -29,7 +29,8 @@ func illServices(f facts) (all []wait) {
 	for _, t := range f.troubles.Open {
 		for _, h := range t.Hosts {
 			in := f.Members[h.ID].Instance(t.Service)
-			if t.Type == model.NoticeServiceUnhealthy && h.Ended == "" && in != nil && !in.Healthy {
+			ill := t.Type == model.NoticeServiceUnhealthy && h.Ended == "" && in != nil && !in.Healthy
+			if ill && !f.wasLeftDown(h.ID, t.Service) {
 				w := f.illHost(h.ID, t.Since)
 				w.names = []string{t.Service}
 				all = append(all, w)
@@ -47,7 +48,8 @@ func (f facts) illHost(id, since string) (w wait) {
 	if len(f.schedulesOf(id)) > 0 {
 		w = f.newWait("unhealthy", "unhealthy/"+id, "", since, "", id)
 		patch, found := f.received[id].LastUndoable()
-		if delay := f.age(patch.At) - f.age(since); found && delay >= 0 && delay <= patchEffectTime {
+		delay := f.age(patch.At) - f.age(since)
+		if found && delay >= 0 && delay <= patchEffectTime && !f.turnBetween(id, patch.Patch, patch.At, since) {
 			w = f.newWait("relapsed", "ill/"+patch.Run, patch.Run, since, "", id)
 		}
 	}
@@ -59,7 +61,8 @@ func (f facts) illHost(id, since string) (w wait) {
 			dispatch.Baking(up) && slices.Contains(up.Options.First, id), hostrun.Is(up) && needsRepair(f.Picture, up, *row):
 			return wait{}
 		case f.received[id].PatchedSince(hostrun.PatchID(up)): // the later patch may have replaced this run's updates
-		case up.Phase != model.PhaseFinished && !row.Verified && relapsed(f.Picture, up, *row):
+		case up.Phase == model.PhaseFinished, row.Verified, !relapsed(f.Picture, up, *row):
+		case !f.turnBetween(id, hostrun.PatchID(up), row.Claimed, since):
 			w = f.newWait("relapsed", "ill/"+up.ID, up.ID, since, "", id)
 		}
 	}

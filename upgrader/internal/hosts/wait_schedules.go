@@ -70,6 +70,9 @@ func refusedSchedules(f facts) (all []wait) {
 			if !found || patch.PassedBake != "" || isOut || f.troubles.DownSince(m.ID) != "" {
 				continue
 			}
+			if f.turnBetween(m.ID, patch.Patch, patch.At, last.At) {
+				continue
+			}
 			for _, in := range m.Services {
 				if !in.Healthy {
 					w := f.newWait(model.WaitIllFirst, "first/"+s.Name, patch.Run, last.At, "", m.ID)

@@ -139,6 +139,7 @@ var waitCases = map[model.WaitCause]struct {
 	"failed":     {"ill/r", "run undo r", func(s *scene) { s.failed("1", "") }},
 	"given-up":   {"ill/r", "run undo r", func(s *scene) { s.failed("1", model.HostRebooting).Boot = "earlier" }},
 	"unrepaired": {"ill/r", "run stop r", func(s *scene) { s.failed("1", "").Host.Undo = nil }},
+	"left-down":  {"ill/old/2", "service show db", func(s *scene) { s.leftDown("2", "old") }},
 	"first-lost": {"ill/r", "ha remove n1", func(s *scene) {
 		s.bakes()
 		s.failed("1", model.HostRebooting)

@@ -13,7 +13,8 @@ import { Summary, summaryOf } from "./summary.js";
 // With called, a call below the headline has the next step.
 export function Headline({ seen, members, session, calls = 0, called }) {
   const { upgrade } = seen;
-  const rests = !upgrade || (upgrade.completed && upgrade.status === "finished");
+  const over = upgrade?.completed && upgrade.status === "finished";
+  const rests = !upgrade || (over && !upgrade["needs-operator"]);
   const summary = !rests && summaryOf(upgrade);
   const { title, more } = summary ? { title: summary.headline } : rests ? atRest(members) : atWork(upgrade, members);
   const rest = { ...summary };
@@ -65,6 +66,10 @@ function Numbers({ seen, members, calls }) {
   const through = members.filter(isThrough).length;
   if (!upgrade || upgrade.completed || upgrade.status === "staged") return html`<${Number} value=${problems} of=${problems === 1 ? "problem" : "problems"} bad=${problems > 0} />`;
   if (upgrade.hosts) return html`<${Number} value=${through} unit="of ${upgrade.nodes.length}" of="hosts done" /><${Left} upgrade=${upgrade} />`;
+  if (!impact && upgrade["roll-back"]) {
+    const back = members.filter((member) => member.step === "reverted").length;
+    return html`<${Number} value=${back} unit="of ${members.length}" of="${unitOf(members)}s on the old version" />`;
+  }
   if (!impact) return html`<${Number} value=${through} unit="of ${members.length}" of="${unitOf(members)}s ${upgrade.restart ? "restarted" : "upgraded"}" /><${Left} upgrade=${upgrade} />`;
   const counts = impact.untested.length > 0 ? `requests failed, not counting ${few(impact.untested)}` : "requests failed";
   return html`

@@ -14,12 +14,21 @@ import { Unknown } from "./unknown.js";
 export const UndoRun = ({ id, look, desk }) =>
   html`<${Open} desk=${desk} label="Undo this patch" of=${shortID(id)} look=${look} dialog=${HostRun} noun="undo" run=${id} />`;
 
+// orderers names who has started a run, and who has staged it if that is somebody else.
+export const orderers = (staged, started) => (started && started !== staged ? `${started} (staged by ${staged})` : staged);
+
+// markOf follows the outcome of a patch.
+export function markOf(takenBack) {
+  if (!takenBack) return "";
+  return takenBack.whole ? ", taken back" : ", taken back in part";
+}
+
 export function PastRuns({ desk, news }) {
   const read = useRead(desk.session, "runs", 15000, news);
   const rows = (read.data ?? []).filter((run) => !run.Open).map((run) => html`<li key=${run.ID}>
-    <div><p><b>${run.Title}: ${stateWord(run.State)}</b> <small><${Moment} at=${run.Ended} />, by ${run.By}</small></p>
+    <div><p><b>${run.Title}: ${stateWord(run.State)}${markOf(run.TakenBack)}</b> <small><${Moment} at=${run.Ended} />, by ${orderers(run.By, run.StartedBy)}</small></p>
       <p class="work"><code>${shortID(run.ID)}</code> · <${Prose} text=${run.Detail ?? ""} /></p></div>
-    ${run.Kind === "patch" && html`<${UndoRun} id=${run.ID} look="small" desk=${desk} />`}
+    ${run.Kind === "patch" && !run.TakenBack?.whole && html`<${UndoRun} id=${run.ID} look="small" desk=${desk} />`}
   </li>`);
   if (rows.length === 0 && !read.problem) return null;
   return html`<${Panel} title="Last runs" aside=${html`<a href="#/history">What they changed</a>`}>

@@ -30,6 +30,6 @@ function membersAt(past, line, back) {
     const to = past.passes?.find((pass) => pass.service === member.service).to ?? past.to;
     const role = member.name === line.leader ? "leader" : "member";
     if (past.hosts) return inHostRun({ ...member, role, step });
-    return { id: `${member.id} ${member.service}`, name: past.passes?.length > 1 ? `${member.name} ${member.service}` : member.name, role, step, version: upgraded.includes(step) ? to : member.from };
+    return { id: `${member.id} ${member.service}`, name: past.passes?.length > 1 ? `${member.name} ${member.service}` : member.name, service: member.service, role, step, version: upgraded.includes(step) ? to : member.from };
   });
 }

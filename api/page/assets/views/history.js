@@ -6,7 +6,7 @@ import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Panel } from "../parts/panel.js";
-import { UndoRun } from "../parts/past_runs.js";
+import { markOf, orderers, UndoRun } from "../parts/past_runs.js";
 import { Point } from "../parts/point.js";
 import { Rail } from "../parts/rail.js";
 import { Replay } from "../parts/replay.js";
@@ -34,8 +34,8 @@ export function History({ seen, session, item }) {
       <thead><tr><th>Run</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>
         <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${titleOf(past)}</button></td>
-        <td><${Moment} at=${past.ended} /></td><td class="wide">${past.by}</td><td class="wide">${span(millis(past.took))}</td>
-        <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${stateWord(past.outcome)}</td></tr>`)}</tbody>
+        <td><${Moment} at=${past.ended} /></td><td class="wide">${orderers(past.by, past["started-by"])}</td><td class="wide">${span(millis(past.took))}</td>
+        <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${stateWord(past.outcome)}${markOf(past["taken-back"])}</td></tr>`)}</tbody>
     </table></section>`}
     ${id && html`<${Past} key=${id} id=${id} session=${session} news=${seen.news.transcript} />`}`;
 }
@@ -47,16 +47,15 @@ function Past({ id, session, news }) {
   const transcript = useRead(session, `system/upgrade/history/${id}/transcript`, 30000, news);
   const [past, lines] = [record.data, transcript.data];
   const unread = html`<${Unknown} what="details of this run" read=${record.problem ? record : transcript} />`;
-  const status = useRead(session, `runs/${id}/status`, 30000, news);
-  if (!past || !lines || !(status.data || status.problem)) return unread;
-  const params = status.data?.Params;
-  const summary = (params?.started === past.started && summaryOf(params)) || summaryOf(past); // the ID may name a later start
+  if (!past || !lines) return unread;
+  const summary = summaryOf(past);
   const impacted = past.members.some((member) => member.impact);
   return html`${unread}
     <${Panel} title=${titleOf(past)}>
-      <p><b>${summary.headline}</b></p><${Summary} summary=${summary} session=${session} />
+      <p><b>${summary.headline}</b> <small>By ${orderers(past.by, past["started-by"])}.</small></p>
+      <${Summary} summary=${summary} session=${session} past />
       <${Replay} past=${past} lines=${forPeople(lines)} /><${Timeline} past=${past} lines=${lines} />
-      ${past.hosts?.patch && !past.hosts.undo && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>
+      ${past.hosts?.patch && !past.hosts.undo && !past["taken-back"]?.whole && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>
     ${desk.dialog}
     ${past["point-of-no-return"]?.passed && html`<${Point} upgrade=${past} />`}
     <div class="panels">

@@ -4,16 +4,18 @@ import { Act } from "../parts/act.js";
 import { Icon } from "../parts/icon.js";
 import { List } from "../parts/list.js";
 import { Panel } from "../parts/panel.js";
+import { Unknown } from "../parts/unknown.js";
 import { useRead } from "../read.js";
 
 const signs = { waiting: "clock", running: "half", done: "check", failed: "cross", canceled: "final" };
 
 const ofService = (job) => Boolean(job.migration?.service);
 
-export function Jobs({ seen, session }) {
+// Jobs opens the log of the job whose ID is item.
+export function Jobs({ seen, session, item }) {
   const jobs = useRead(session, "jobs", 30000, seen.news.jobs);
   const actions = useRead(session, "system/actions", 60000);
-  const [open, setOpen] = useState(null);
+  const [open, setOpen] = useState(item ?? null);
   const name = (id) => seen.peers.find((peer) => peer.ConsensusID === id)?.Name ?? "";
   const run = (action) => () => session.client.send("POST", "jobs", { action }).then(jobs.again);
   const may = session.may("operator");
@@ -36,6 +38,8 @@ export function Jobs({ seen, session }) {
 }
 
 function Log({ id, session, news }) {
-  const { data } = useRead(session, `jobs/${id}`, 30000, news);
-  return data && html`<${Panel} title="Log of ${data.action}"><pre tabindex="0">${data.log.join("\n") || "It is empty."}</pre><//>`;
+  const read = useRead(session, `jobs/${id}`, 30000, news);
+  const { data } = read;
+  if (!data) return html`<${Unknown} what="lines of this log" read=${read} />`;
+  return html`<${Panel} title="Log of ${data.action}"><pre tabindex="0">${data.log.join("\n") || "It is empty."}</pre><//>`;
 }

@@ -17,6 +17,7 @@ var update = flag.Bool("update", false, "write the golden files")
 // The test is in this package because it knows all kinds of run.
 func TestEndings_Screens(t *testing.T) {
 	endings.Each(t, func(t *testing.T, name string, e endings.Ending[ledger.Picture]) {
+		e.Picture.Calls = e.Patching.Calls
 		profile := report.Profile(e.Picture)
 		profile.Params["calls"] = e.Patching.Calls
 		screen := rendered(t, "table", runs.WhyTable, profile)

@@ -57,6 +57,7 @@ func ListTable(w io.Writer, raw json.RawMessage) error {
 		if r.Undone {
 			state += ", undone"
 		}
+		state += markText(r.TakenBack)
 		if r.Open && r.Status == "failed" {
 			state += " (open)"
 		}
@@ -66,7 +67,7 @@ func ListTable(w io.Writer, raw json.RawMessage) error {
 		}
 		title := strings.Replace(runTitle(r), " of the hosts", "", 1)
 		rows = append(rows, []string{id, title, state, fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
-			table.Seconds(r.Started), r.By, strings.Join(r.Hosts, ","), r.Detail})
+			table.Seconds(r.Started), orderers(r.By, r.StartedBy), strings.Join(r.Hosts, ","), r.Detail})
 	}
 	table.CutLast(w, head, rows)
 	table.Grid(w, head, rows)

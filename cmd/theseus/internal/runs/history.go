@@ -53,7 +53,9 @@ type HistoryEntry struct {
 	runview.Past
 	Runs       int
 	Transcript []string
-	Members    []struct {
+	// FailedMigration is nil unless one had failed.
+	FailedMigration *model.FailedMigration `json:"failed-migration"`
+	Members         []struct {
 		Name, Service, From, Runs, Step, Reason, Claimed, Out string
 		Attempts                                              int
 
@@ -64,7 +66,28 @@ type HistoryEntry struct {
 }
 
 // outcomeText returns the outcome, or an older server's status.
-func outcomeText(p runview.Past) string { return cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status) }
+func outcomeText(p runview.Past) string {
+	return cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status) + markText(p.TakenBack)
+}
+
+// markText follows the outcome of a patch. back may be nil.
+func markText(back *model.TakenBack) string {
+	switch {
+	case back == nil:
+		return ""
+	case back.Whole:
+		return ", taken back"
+	}
+	return ", taken back in part"
+}
+
+// orderers names who has started a run, and who has staged it if that is somebody else. started may be unknown.
+func orderers(staged, started string) string {
+	if started == "" || started == staged {
+		return staged
+	}
+	return started + " (staged by " + staged + ")"
+}
 
 func pastView(p runview.Past) View { return ViewOf(client.Upgrade{Restart: p.Restart, Hosts: p.Hosts}) }
 
@@ -87,7 +110,7 @@ func historyTable(w io.Writer, all []runview.Past) {
 		if !t.Versioned && !table.Wide(w) {
 			reason = table.Cut(reason, 60)
 		}
-		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took, p.By, reason)
+		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took, orderers(p.By, p.StartedBy), reason)
 	}
 }
 
@@ -98,8 +121,13 @@ func pastTable(w io.Writer, p HistoryEntry) {
 	table.Row(w, "status", client.Standing(p.Status, p.Outcome, p.AskedBy))
 	table.Row(w, "outcome", outcomeText(p.Past))
 	table.Row(w, "reason", p.Final)
+	if m := p.FailedMigration; m != nil {
+		table.Row(w, "migration", m.Name+" failed: "+m.Error)
+		table.Row(w, "its log", "theseus jobs log "+m.Job)
+	}
 	table.Row(w, "completed", table.Yes(p.Completed))
 	table.Row(w, "staged by", p.By)
+	table.Optional(w, "started by", p.StartedBy)
 	table.Row(w, "started", table.Seconds(p.Started))
 	table.Row(w, "ended", table.Seconds(p.Ended))
 	table.Row(w, "took", p.Took)

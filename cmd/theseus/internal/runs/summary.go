@@ -53,6 +53,7 @@ func (s screen) write(w io.Writer) {
 // writeBody writes all that follows the headline.
 func (s screen) writeBody(w io.Writer) {
 	table.Row(w, "")
+	table.Brief(w, "later", s.Marks...)
 	table.Brief(w, "clients", s.ClientsLine())
 	s.writeSteps(w)
 	s.writeHosts(w)
