@@ -142,7 +142,8 @@ func Enter(up *model.Upgrade, members map[string]model.Member, to model.OutageSt
 			in.Pending = startsFirst(up.Archive, in.Service) && once(in)
 			in.Stopped = in.Stopped && !in.Pending
 		case model.OutageRecalling:
-			in.Pending = !in.Stopped || o.Observed && Undoes(o) // a stopped instance may have been started by hand
+			looksAgain := o.Observed && Undoes(o) // a stopped instance may have been started by hand
+			in.Pending = !in.Stopped || looksAgain
 			in.Held, in.Copied = true, false
 		case model.OutageStarting, model.OutageReturning:
 			in.Pending, in.Stopped = true, false
