@@ -16,6 +16,9 @@
 // outage_judge_test.go, requires that a version runs only on data that fits it. An acknowledged write must be in the data,
 // or with consent in the named copy. Timers, workers, starts by hand and clients on other machines write too.
 //
+// In all of them, result_judge_test.go requires that the result of a try in the history never changes, except for its marks, and
+// that a service which a run has left down needs a person.
+//
 // # Recorded decisions
 //
 // testdata has a digest for each seed, and a few whole traces. They hold no message text, so a refactoring or a rewording

@@ -37,6 +37,7 @@ type world struct {
 
 	dataWorld
 	outageWorld
+	resultWorld
 
 	// Only a year has these.
 	archive map[string][]*release // by binary
@@ -112,6 +113,7 @@ func (w *world) apply(by string, c fsm.Command) error {
 	if err := errors.Join(errs[:]...); err != nil {
 		w.fail("read the records: %v", err)
 	}
+	w.checkResults(c.Op, before)
 	if w.budget > 0 {
 		w.noteEstateCommand(by, c.Op, before, refusal)
 		w.checkEstateCommand(before)
