@@ -33,17 +33,29 @@ var ErrByteOrderMark = errors.New("a byte-order mark makes systemd drop this var
 
 const byteOrderMark = "\ufeff"
 
-// ReadEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote
+// ReadUnitEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote
 // no value. With ErrByteOrderMark it also returns the variables, so that their secrets can be masked.
-func ReadEnv(path string) (Env, error) {
-	env, _, err := readEnv(path)
+func ReadUnitEnv(path string) (Env, error) {
+	env, _, err := readEnv(path, func(raw []byte) string { return string(raw) })
 	return env, err
+}
+
+// ReadEnv is like ReadUnitEnv for Theseus's own env file of a service. systemd does not read that, so it may be in any
+// form that an editor saves.
+func ReadEnv(path string) (Env, error) {
+	env, _, err := readEnv(path, cleanText)
+	return env, err
+}
+
+// cleanText also drops the marks of files that were joined.
+func cleanText(raw []byte) string {
+	return strings.ReplaceAll(string(textfile.Normalize(raw)), "\n"+byteOrderMark, "\n")
 }
 
 // EnvWarnings warns about lines of an env file that are probably not parsed as intended, and about secrets in
 // it that other users can read. It returns no warnings for a file that cannot be read.
 func EnvWarnings(path string) (warnings []string) {
-	env, doubts, _ := readEnv(path)
+	env, doubts, _ := readEnv(path, cleanText)
 	for _, doubt := range doubts[:min(len(doubts), 5)] {
 		warnings = append(warnings, path+", "+doubt)
 	}
@@ -55,7 +67,7 @@ func EnvWarnings(path string) (warnings []string) {
 	return warnings
 }
 
-func readEnv(path string) (env Env, doubts []string, err error) {
+func readEnv(path string, text func([]byte) string) (env Env, doubts []string, err error) {
 	raw, err := textfile.ReadVerbatim(path, 1<<20)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
@@ -63,7 +75,7 @@ func readEnv(path string) (env Env, doubts []string, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the env file: %w", err)
 	}
-	if env, doubts, err = parseEnv(string(raw)); err != nil {
+	if env, doubts, err = parseEnv(text(raw)); err != nil {
 		return env, nil, fmt.Errorf("%s, %w", path, err)
 	}
 	return env, doubts, nil

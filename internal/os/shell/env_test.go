@@ -19,11 +19,8 @@ func TestReadEnv(t *testing.T) {
 	for _, c := range []struct{ text, want, warning string }{
 		{"# c\n; d\n\n A = b c \r\nE=\n", "A=b c|E=", ""},
 		{"A=it's $x # no comment", "A=it's $x # no comment", ""},
-		{"\ufeffA=hunter2", "line 1: a byte-order mark makes systemd drop this variable", ""},
-		{"A=1\n\ufeffB=hunter2", "line 2: a byte-order mark", ""},
-		{"\ufeff# c\nA=1", "A=1", "line 1: this line is skipped"},
-		{"\xff\xfeA\x00=\x001\x00", "it is UTF-16 or binary data", ""},
-		{"A=one \\\r\ntwo\r\nB='x\r\ny'\r\n", "A=one |B=x\r\ny", "line 2: this line is skipped"},
+		{"\ufeffA=1\n\ufeffB=2", "A=1|B=2", ""},
+		{"\xff\xfeA\x00=\x001\x00", "A=1", ""},
 		{`A="a \"b\" \n" 'c\'` + "\nB=1", `A=a "b" \nc\|B=1`, ""},
 		{"A=one \\\ntwo\nB='x\ny'\nC=a\\ ", "A=one two|B=x\ny|C=a ", ""},
 		{"A=1\rB=2\nC=3\\", "A=1|B=2|C=3", ""},
@@ -43,6 +40,25 @@ func TestReadEnv(t *testing.T) {
 		}
 		if got := strings.Join(EnvWarnings(path), "\n"); (got == "") != (c.warning == "") || !strings.Contains(got, c.warning) || strings.Contains(got, "hunter2") {
 			t.Errorf("%q: warned of %q, want %q", c.text, got, c.warning)
+		}
+	}
+}
+
+func TestReadUnitEnv_AsSystemd(t *testing.T) {
+	for text, want := range map[string]string{
+		"\ufeffA=hunter2":                   "line 1: a byte-order mark makes systemd drop this variable",
+		"A=1\n\ufeffB=hunter2":              "line 2: a byte-order mark",
+		"\ufeff# c\nA=1":                    "A=1",
+		"\xff\xfeA\x00=\x001\x00":           "it is UTF-16 or binary data",
+		"A=one \\\r\ntwo\r\nB='x\r\ny'\r\n": "A=one |B=x\r\ny",
+	} {
+		env, err := ReadUnitEnv(envFile(t, text, 0o600))
+		got := strings.Join(env, "|")
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
+			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestMask_LoginsAndSpellings(t *testing.T) {
 }
 
 func TestMask_FileWithByteOrderMark(t *testing.T) {
-	env, _ := ReadEnv(envFile(t, "\ufeffPASSWORD=hunter2\nTOKEN=tiger\n", 0o600))
+	env, _ := ReadUnitEnv(envFile(t, "\ufeffPASSWORD=hunter2\nTOKEN=tiger\n", 0o600))
 	if got := env.Mask("hunter2 tiger"); got != "*** ***" {
 		t.Errorf("got %q", got)
 	}

@@ -67,7 +67,7 @@ func (f codeFinder) unitRuns(l unit.Launch) bool {
 	for _, pattern := range l.EnvFiles {
 		files, _ := filepath.Glob(pattern) // systemd reports a malformed pattern
 		for _, file := range files {
-			more, _ := shell.ReadEnv(file) // and an unreadable file
+			more, _ := shell.ReadUnitEnv(file) // and an unreadable file
 			env = slices.Concat(env, more)
 		}
 	}

@@ -80,7 +80,7 @@ func launchOf(c unit.Command) recipes.Launch {
 	for _, pattern := range c.EnvFiles {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
-			env, _ := shell.ReadEnv(file)
+			env, _ := shell.ReadUnitEnv(file)
 			l.Next.Env = append(l.Next.Env, env...)
 		}
 	}

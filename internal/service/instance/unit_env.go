@@ -106,7 +106,7 @@ func readMatches(f unit.EnvironmentFile) (env shell.Env, err error) {
 	}
 	var marked error
 	for _, path := range paths {
-		more, err := shell.ReadEnv(path)
+		more, err := shell.ReadUnitEnv(path)
 		switch {
 		case errors.Is(err, fs.ErrPermission):
 			return env, fmt.Errorf("%w: run this as root", err)
