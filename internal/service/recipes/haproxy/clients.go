@@ -27,7 +27,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	if err != nil {
 		return nil, fmt.Errorf("ask HAProxy: %w", err)
 	}
-	attempts := in.ClientURLs()
+	attempts := c.harmlessPages(in)
 	for _, s := range c.sections {
 		if s.takesClients() {
 			back := c.backEndOf(s)
@@ -74,7 +74,7 @@ func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) 
 				}
 				return some
 			}
-			if onlyVirtual {
+			if onlyVirtual && c.movingRule(front) == "" {
 				attempts = append(attempts, untriedOnStandby(front, b))
 			}
 			switch {
@@ -106,6 +106,9 @@ func elsewhere(attempts []driver.Attempt) []driver.Attempt {
 
 // attemptsAt returns the checks at one address of a bind line. In the mode tcp, the servers' port suggests the protocol.
 func (c config) attemptsAt(in *driver.Instance, front section, bindLine []string, address string) []driver.Attempt {
+	if rule := c.movingRule(front); rule != "" {
+		return []driver.Attempt{untriedForRule("a connection", address, rule)}
+	}
 	secure, proxied := slices.Contains(bindLine, "ssl"), slices.Contains(bindLine, "accept-proxy")
 	page := driver.Page{Scheme: "http", Address: address, Path: front.path(), Proxied: proxied}
 	var port string

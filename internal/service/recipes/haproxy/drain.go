@@ -38,20 +38,30 @@ func rank(ctx context.Context, in *driver.Instance) error {
 	return err
 }
 
+// unusedPort stands in for the listeners if a connection to any of them could move clients.
+const unusedPort = "1"
+
 // serves returns an error unless an HAProxy listens at an address. If the configuration has no listener for that
-// address, a refused connection still shows that a host has it.
+// address that may be tried, a refused connection still shows that a host has it.
 func (c config) serves(ctx context.Context, in *driver.Instance, address string, limit time.Duration) error {
-	port, expected := c.portAt(address), true
-	if port == "" && len(c.binds) == 0 {
+	if len(c.binds) == 0 {
 		return in.Using(errors.New("HAProxy's configuration has no bind for TCP"), "HAPROXY_CONF")
-	} else if port == "" {
-		port, expected = c.binds[0].port, false
+	}
+	port := c.portAt(address)
+	expected := port != ""
+	if harmless := c.harmlessBinds(); len(harmless) == 0 {
+		port = unusedPort
+	} else if !expected {
+		port = harmless[0].port
 	}
 	conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", net.JoinHostPort(address, port))
 	if err == nil {
 		return driver.Reacts(conn.(*net.TCPConn), limit)
 	} else if !expected && errors.Is(err, syscall.ECONNREFUSED) {
 		return nil
+	} else if port == unusedPort {
+		return fmt.Errorf("%w; a connection to any listener could move clients, so add one without stick rules, "+
+			"such as a page of statistics", err)
 	}
 	return err
 }

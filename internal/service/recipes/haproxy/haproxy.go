@@ -81,10 +81,12 @@ func (c *config) add(file, text string) {
 	}
 }
 
-// portAt returns a port on which an HAProxy with this configuration listens at an address, or "".
+// portAt returns a port on which an HAProxy with this configuration listens at an address, and at which a connection
+// moves no client. It returns "" if there is none.
 func (c config) portAt(address string) string {
-	if i := slices.IndexFunc(c.binds, func(b bind) bool { return b.takes(address) }); i >= 0 {
-		return c.binds[i].port
+	binds := c.harmlessBinds()
+	if i := slices.IndexFunc(binds, func(b bind) bool { return b.takes(address) }); i >= 0 {
+		return binds[i].port
 	}
 	return ""
 }

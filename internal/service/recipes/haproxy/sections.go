@@ -11,6 +11,7 @@ type section struct {
 	kind, name string
 	mode       string // "" is tcp
 	lines      [][]string
+	defaults   [][]string // the lines of its section defaults
 }
 
 var sectionKinds = strings.Fields("global defaults frontend listen backend peers log-forward resolvers ring userlist cache program mailers")
@@ -24,6 +25,7 @@ func (c *config) addLine(words []string) {
 			implied := words[2] != "from" && s.kind != "defaults"
 			if earlier.kind == "defaults" && (named || implied) {
 				s.mode = earlier.mode
+				s.defaults = slices.Concat(earlier.defaults, earlier.lines)
 			}
 		}
 		c.sections = append(c.sections, s)
