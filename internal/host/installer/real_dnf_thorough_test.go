@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/dnf"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 )
 
 func TestRealDnf_HostChanges(t *testing.T) {
@@ -34,4 +36,17 @@ func TestRealDnf_OtherRelease(t *testing.T) {
 		"left out": {builds: update("lib", inMain), setUp: repoSetting(inMain, "enabled=0") + next, want: "[] [lib]",
 			pending: "another release"},
 	}, playOnRedHat)
+}
+
+// The scriptlet of a package that stays has added an account to a file of the package setup.
+func TestRealDnfUndo_Accounts(t *testing.T) {
+	const base = `pkg setup $v 'file /etc/app/passwd root "%config(noreplace)"'; pkg dbus-broker $v; pkg zoo $v; `
+	story := undoStory{config: system.Config{UndoExclude: []string{"app"}}, old: "v=1; " + base + "pkg app 1",
+		next:  "v=2; " + base + `pkg app 2 'field "Requires(pre): setup"; section pre "echo app >>/etc/app/passwd"'`,
+		stays: "[dbus-broker setup] glibc", want: "[zoo=1-1] [app dbus-broker setup]",
+		check: "grep -x app /etc/app/passwd"}
+	earlier := story // release 1.7 has recorded these packages as ones that go back
+	earlier.meanwhile = `record=` + undo.KeptDir + undo.KeptRecord + `
+		grep -q '"stays": *"glibc' $record; sed -i 's/"stays": *"glibc[^"]*"/"secured":true/g' $record`
+	onRealHosts(t, dnf.Manager{}, map[string]undoStory{"now": story, "earlier release": earlier}, (*realHost).playRPMUndo)
 }

@@ -96,7 +96,7 @@ func SetUndo(root string, on bool) error {
 func UndoNote(root string) string {
 	const note = "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
 	if c, err := OpenLocal(host.Config{Root: root}).hostConfig(); err == nil && installer.Manager(c) != (apt.Manager{}) {
-		return note + "; with dnf, the kernel, glibc, rpm, dnf and the SELinux policy stay, and a new kernel has no fallback"
+		return note + "; with dnf, the kernel, glibc, rpm, dnf, dbus, setup and the SELinux policy stay, and a new kernel has no fallback"
 	}
 	return note
 }

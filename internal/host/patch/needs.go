@@ -120,7 +120,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 		n.Changed, err = p.Changed(ctx, f.Packages)
 		if p.Manager == (dnf.Manager{}) { // that of an undo differs
 			kept, _ := undo.LastKept() // addWayBack reports the error if undo is on
-			n.Downgrades = kept.Downgrades(run, n.Changed)
+			n.Downgrades = kept.Downgrades(run, n.Changed, p.Manager.Builds(ctx).Sources())
 		}
 		if err != nil || !p.Succeeded() {
 			return n, err

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/dnf"
@@ -9,14 +10,26 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Downgrades returns, by package, the argument of `dnf downgrade` that takes a change back by hand. It leaves out the changes
-// for which that would not work, or would endanger data. Only the way back from the same run tells which old versions no repository has.
-func (k Kept) Downgrades(run string, changes []model.PackageChange) map[string]string {
+// Downgrades returns, by package, the argument of `dnf downgrade` that takes a change back by hand. It leaves out the
+// changes for which that would not work, or would endanger data or the system. sources has the source of each package.
+// Only the way back from the same run tells which old versions no repository has.
+func (k Kept) Downgrades(run string, changes []model.PackageChange, sources map[string]string) map[string]string {
+	sourceOf := func(name string) string {
+		bare := system.BareName(name)
+		return cmp.Or(sources[name], sources[bare], bare)
+	}
+	staying := map[string]bool{} // by source, since dnf would take a package back with another one of the same build
+	for _, one := range changes {
+		source := sourceOf(one.Name)
+		unsafe, _ := whyUnsafe(one, nil, nil)
+		if unsafe != "" || foundation.MatchString(source) || strings.HasPrefix(one.Name, "kernel") {
+			staying[source] = true
+		}
+	}
 	specs := map[string]string{}
 	for _, one := range changes {
-		unsafe, _ := whyUnsafe(one, nil, nil)
 		isUpdate := !system.IsNew(one) && one.To != pkgmgr.Replaced
-		if isUpdate && unsafe == "" && !strings.HasPrefix(one.Name, "kernel") {
+		if isUpdate && !staying[sourceOf(one.Name)] {
 			specs[one.Name] = dnf.Spec(one.Name, one.From)
 		}
 	}

@@ -26,8 +26,12 @@ const (
 	downloads = "/downloads" // exists only during Keep
 )
 
-// foundation matches the source packages that no undo touches on a host with dnf.
-var foundation = lazyregexp.New(`^(glibc|rpm|dnf|libdnf|dnf-plugins-core|selinux-policy)$`)
+// foundation matches the source packages that no undo touches on a host with dnf. The configuration files of setup
+// are shared by all packages: /etc/passwd, for example, has the accounts of those that stay.
+var foundation = lazyregexp.New(`^(glibc|rpm|dnf|libdnf|dnf-plugins-core|selinux-policy|dbus|dbus-broker|setup)$`)
+
+const foundationStays = "glibc, rpm, dnf, dbus, setup and the SELinux policy stay installed, " +
+	"since their downgrade can damage the system"
 
 // rpmKeeper fills the directory of a way back on a host with dnf. It repacks nothing.
 type rpmKeeper struct {
@@ -107,7 +111,7 @@ func (w rpmKeeper) judge(ctx context.Context, running map[string]bool) error {
 		switch {
 		case one.Stays != "":
 		case foundation.MatchString(w.source(one.Name)):
-			one.Stays = "glibc, rpm, dnf and the SELinux policy stay installed, since their downgrade can damage the system"
+			one.Stays = foundationStays
 		case slices.Contains(whole.Beside, one.Name):
 			one.Stays = "it is installed beside its old version, as a kernel is"
 		}

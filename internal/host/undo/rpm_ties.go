@@ -47,7 +47,9 @@ func (k Kept) markSets(source func(name string) string) {
 
 func (db rpmDatabase) tie(ctx context.Context, k Kept) error {
 	for _, one := range k.going() {
-		if twin := db.twinOutside(k, one.Name); twin != "" && !system.IsNew(one.PackageChange) {
+		if foundation.MatchString(db.source(one.Name)) { // an earlier release has secured it
+			one.Stays = foundationStays
+		} else if twin := db.twinOutside(k, one.Name); twin != "" && !system.IsNew(one.PackageChange) {
 			one.Stays = "built with " + twin + ", which stays"
 		}
 	}
