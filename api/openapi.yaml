@@ -1149,7 +1149,7 @@ components:
                 properties: {package: {type: string}, version: {type: string}, source: {type: string}}
     HostUndo:
       type: object
-      description: What can be undone of a host's turn, and after a failed turn what was. Only a host that was enabled with --undo has it.
+      description: What can be undone of a host's turn, and after a failed turn what was. Only a host whose undo is on has it.
       properties:
         stays: {type: array, items: {$ref: "#/components/schemas/Staying"}, description: the old versions of all other packages are kept}
         fallback: {type: string, description: the kernel that boots if the trial boot of a new one fails}
@@ -1166,7 +1166,7 @@ components:
         why: {type: string}
     UndoStatus:
       type: object
-      description: The last patch of a host that was enabled with --undo.
+      description: The last patch of a host whose undo is on.
       properties:
         Patched: {type: string, format: date-time, description: when that patch began to install; absent if there was none}
         Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that an undo would take back}
@@ -3430,7 +3430,7 @@ paths:
     post:
       operationId: undoHosts
       summary: Reinstall the versions that each host had before its last patch, in the turns of a patch.
-      description: Each host must have been enabled with --undo. 422 below protocol level 9, 409 during another run or a maintenance.
+      description: Each host must have its undo on. 422 below protocol level 9, 409 during another run or a maintenance.
       parameters:
         - name: run
           in: query

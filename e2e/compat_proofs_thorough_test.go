@@ -39,7 +39,7 @@ func TestRelease_ProofsAndBake(t *testing.T) {
 	}
 	l.awaitAllFeatures()
 	l.wantWithheld("kv")
-	l.on(n3, "apt-get update -qq; theseus host enable")
+	l.on(n3, "apt-get update -qq; THESEUS_UNDO=false theseus host enable")
 	notes := awaitAnswer(l, "/api/v3/hosts/updates", func(all model.HostUpdates) bool {
 		return slices.ContainsFunc(all.Updates, func(u model.PendingUpdate) bool { return u.Source == "notes" && len(u.Installed) > 0 })
 	}).Updates[0]

@@ -31,7 +31,7 @@ func newEnvironment(t *testing.T, l hostLab, name string, hosts ...string) *envi
 		check(t, stack.Each(ctx, fmt.Sprintf("UNIT=%s LEADS=%q%s", unit, cmp.Or(lab.StackLeads[unit], "false"), watchUnit)))
 	}
 	// nginx cannot name its cluster without a line in its env file.
-	check(t, stack.Each(ctx, "systemctl mask --now nginx; theseus service register --yes; theseus host enable"))
+	check(t, stack.Each(ctx, "systemctl mask --now nginx; theseus service register --yes; theseus host enable --undo=false"))
 	l.theseus(0, "host label "+strings.Join(hosts, " ")+" env="+name)
 	return &environment{Stack: stack, name: name, hosts: hosts}
 }

@@ -21,7 +21,7 @@ EnvironmentFile=/etc/default/etcd
 ExecStartPost=+/usr/local/bin/event "ready etcd"
 ExecStop=+/usr/local/bin/event "stop etcd"
 END
-systemctl mask etcd; systemctl daemon-reload; systemctl enable --now $unit; theseus host enable`
+systemctl mask etcd; systemctl daemon-reload; systemctl enable --now $unit; theseus host enable --undo=false`
 
 // awaitGroup waits until one group has all hosts.
 func (l hostLab) awaitGroup(name string) {

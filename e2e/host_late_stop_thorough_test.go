@@ -59,7 +59,7 @@ func TestLateStop_EtcdRedisAndNginx(t *testing.T) {
 	for _, unit := range stackUnits {
 		check(t, l.Each(ctx, fmt.Sprintf("UNIT=%s LEADS=%q%s", unit, cmp.Or(lab.StackLeads[unit], "false"), watchUnit)))
 	}
-	check(t, l.Each(ctx, "theseus service register --yes; theseus host enable"))
+	check(t, l.Each(ctx, "theseus service register --yes; theseus host enable --undo=false"))
 	for _, name := range []string{"etcd", "nginx", "redis", "redis-sentinel"} {
 		l.awaitHealthy(name)
 	}

@@ -38,7 +38,7 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 func checkRegistration(t *testing.T, l hostLab) {
 	h := l.Hosts[2]
 	l.on(h, "theseus service release kv; rm /etc/theseus/host.yaml; cp /share/kv.yaml .")
-	wantWords(t, l.on(h, "theseus service register kv.yaml --yes; theseus host enable"), "kv: healthy", "registered kv in", "enabled: ")
+	wantWords(t, l.on(h, "theseus service register kv.yaml --yes; theseus host enable --undo=false"), "kv: healthy", "registered kv in", "enabled: ")
 }
 
 // securityArchive gives a host a security archive that has none of its packages.

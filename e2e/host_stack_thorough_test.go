@@ -40,7 +40,7 @@ func TestPatch_EtcdRedisAndNginx(t *testing.T) {
 		}
 		check(t, l.Each(ctx, fmt.Sprintf("UNIT=%s LEADS=%q%s", unit, leads, watchUnit)))
 	}
-	for _, out := range l.onEach("theseus service register --yes; theseus host enable") {
+	for _, out := range l.onEach("theseus service register --yes; theseus host enable --undo=false") {
 		t.Log(out)
 		wantWords(t, out, "registered etcd ", "registered redis ", "registered redis-sentinel ", "registered nginx ")
 	}

@@ -107,12 +107,12 @@ func TestUndo_DuringBake(t *testing.T) {
 	l.wantVersions("kv", everywhere("1.0.0"))
 }
 
-// newDoorLab returns one host that runs door, and keeps its old versions.
+// newDoorLab returns one host that runs door, and keeps its old versions by default.
 func newDoorLab(t *testing.T) hostLab {
 	l := bootHosts(t, v100, 1)
 	l.publish(doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
 	l.onEach("echo '" + lab.RepositorySource + `' > /etc/apt/sources.list; apt-get update -qq; apt-get install -y -qq door
-		theseus host enable --undo`)
+		theseus host enable`)
 	return l
 }
 

@@ -206,7 +206,7 @@ func TestOutage_Requests(t *testing.T) {
 func TestOutage_OldVersionStaysStopped(t *testing.T) {
 	t.Parallel()
 	l := newTillLab(t, v100)
-	l.onEach("echo '" + lab.RepositorySource + "' >/etc/apt/sources.list; theseus host enable")
+	l.onEach("echo '" + lab.RepositorySource + "' >/etc/apt/sources.list; theseus host enable --undo=false")
 	l.publish(notesDeb("1.0.0", ""))
 	l.onEach("apt-get update -qq; apt-get install -y -qq notes")
 	r, _ := failUndo(l)

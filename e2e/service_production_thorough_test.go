@@ -94,7 +94,7 @@ func (l productionLab) wantRegisterAsks(words ...string) {
 func (l productionLab) register(services ...string) {
 	l.t.Helper()
 	l.awaitAll("theseus service register --yes >> register.log 2>&1 || { tail -n 5 register.log; exit 1; }")
-	for _, out := range l.onEach("theseus host enable; cat register.log") {
+	for _, out := range l.onEach("theseus host enable --undo=false; cat register.log") {
 		l.t.Log(out)
 		for _, name := range services {
 			wantWords(l.t, out, "registered "+name+" ")

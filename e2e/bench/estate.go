@@ -127,7 +127,7 @@ func (e *etcdEstate) prepare(ctx context.Context, root, bin string) (err error) 
 			names = append(names, e.Hosts[i].Name)
 		}
 		cluster := e.Part(names...)
-		const start = "systemctl daemon-reload; systemctl start etcd; theseus service register --yes; theseus host enable"
+		const start = "systemctl daemon-reload; systemctl start etcd; theseus service register --yes; THESEUS_UNDO=false theseus host enable"
 		if err := cluster.Each(ctx, cluster.EtcdSettings(time.Second)+start); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ healthy: test -L /run/systemd/units/invocation:$SERVICE.service
 drain: event "drain $SERVICE"; gate drain
 undrain: gate undrain; event "undrain $SERVICE"
 END
-theseus service register $SERVICE.yaml --yes; theseus host enable`
+theseus service register $SERVICE.yaml --yes; THESEUS_UNDO=false theseus host enable`
 
 // IdleDeb returns the package of an IdleCluster's service. postinst is an extra line for its postinst script.
 func IdleDeb(service, version, postinst string) Deb {

@@ -83,7 +83,8 @@ func (n *Network) InstallKV(ctx context.Context, b *Builder, apt *Repository) er
 	if err := n.KV().AwaitHealthy(ctx); err != nil {
 		return err
 	}
-	return n.Each(ctx, "theseus service register /share/kv.yaml --yes; theseus host enable")
+	// A test turns the undo on if it needs one. The oldest releases lack the flag, and ignore the variable.
+	return n.Each(ctx, "theseus service register /share/kv.yaml --yes; THESEUS_UNDO=false theseus host enable")
 }
 
 // CheckClean fails if dpkg finds a fault on a host that InstallKV has set up, or if a process maps a replaced

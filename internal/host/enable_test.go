@@ -15,12 +15,12 @@ func TestEnable_KeepsSettings(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
 	Must(patch.Enable(t.Context(), f.root))
-	f.write(f.root+system.ConfigFile, "exclude: [a]\n")
+	f.write(f.root+system.ConfigFile, "exclude: [a]\nundo: false\n")
 	Must(patch.Enable(t.Context(), f.root))
 	if Must(patch.Disable(f.root)); f.system().Enabled() || Must(patch.Disable(f.root)) != "" {
 		t.Error("it is still enabled")
 	}
-	if Must(patch.Enable(t.Context(), f.root)); f.text(system.ConfigFile) != "exclude: [a]\n" {
+	if Must(patch.Enable(t.Context(), f.root)); f.text(system.ConfigFile) != "exclude: [a]\nundo: false\n" {
 		t.Errorf("got %q", f.text(system.ConfigFile))
 	}
 }

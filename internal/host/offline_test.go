@@ -67,6 +67,7 @@ func TestFreezeDebs_OnlyWithTrustedKey(t *testing.T) {
 		fakehost.Equal(h, Must(rootcall.Open(host.Config{}).RelayKeys(h.Context(), lists)), nil)
 		fakehost.Equal(h, Must(patch.Enable(h.Context(), "")), nil)
 		fakehost.Equal(h, h.Calls(), "Start "+host.HelperUnit)
+		h.Check(patch.SetUndo("", false))
 		h.Prints("apt-get", "Inst lib [1] (2 localhost [amd64])")
 		frozen := Must(rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", nil, pkg, pkg.Size(), nil))
 		fakehost.Equal(h, frozen.Packages, []model.PackageChange{{Name: "lib", From: "1", To: "2", SecurityUnknown: true}})

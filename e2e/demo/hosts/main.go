@@ -56,7 +56,7 @@ func run(untilSignal context.Context) (err error) {
 		return err
 	}
 	fmt.Println("Booting six hosts in containers. n1 to n3 are one cluster of Debian's etcd, and n4 to n6 another.")
-	fmt.Println("On each: theseus setup; theseus service register --yes; theseus host enable --undo")
+	fmt.Println("On each: theseus setup; theseus service register --yes; theseus host enable")
 	network, err := lab.BootNetwork(ctx, filepath.Join(reaper.Dir, filepath.Base(reaper.Dir)), root, 6)
 	defer func() { err = errors.Join(err, network.Close(context.WithoutCancel(ctx))) }()
 	if err != nil {

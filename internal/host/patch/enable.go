@@ -19,7 +19,8 @@ import (
 )
 
 // Enable allows patches and reboots of the host below root, by creating host.yaml. It keeps an existing file,
-// or restores the one that Disable renamed. It returns notes for the operator.
+// or restores the one that Disable renamed. A host that was not enabled gets the undo, unless that file turns it off.
+// Enable returns notes for the operator.
 func Enable(ctx context.Context, root string) (notes []string, err error) {
 	l := OpenLocal(host.Config{Root: root})
 	file := l.Root + system.ConfigFile
@@ -29,8 +30,9 @@ func Enable(ctx context.Context, root string) (notes []string, err error) {
 	if err := disk.CheckProtected(l.Root, file); err != nil {
 		return nil, err
 	}
+	wasEnabled := l.Enabled()
 	switch {
-	case disk.Exists(file):
+	case wasEnabled:
 	case disk.Exists(file + disabledSuffix):
 		err = durable.Rename(file+disabledSuffix, file)
 	default:
@@ -41,7 +43,11 @@ func Enable(ctx context.Context, root string) (notes []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := l.hostConfig(); err != nil || l.Root != "" {
+	c, err := l.hostConfig()
+	if err == nil && !wasEnabled && !c.NoUndo {
+		err = SetUndo(root, true)
+	}
+	if err != nil || l.Root != "" {
 		return nil, err
 	}
 	return append(records.StartHelper(ctx), UnprotectedNotes(ctx, root)...), nil
@@ -67,7 +73,8 @@ var undoLines = []*lazyregexp.Regexp{
 // SetUndo changes the setting undo of an enabled host, and leaves the rest of host.yaml as it is.
 func SetUndo(root string, on bool) error {
 	l := OpenLocal(host.Config{Root: root})
-	if c, err := l.hostConfig(); err != nil || c.Undo == on {
+	says := func(c system.Config) bool { return c.Undo == on && c.NoUndo != on }
+	if c, err := l.hostConfig(); err != nil || says(c) {
 		return err
 	}
 	file, err := filepath.EvalSymlinks(l.Root + system.ConfigFile)
@@ -85,20 +92,28 @@ func SetUndo(root string, on bool) error {
 	line := fmt.Sprint("undo: ", on)
 	for _, place := range undoLines {
 		edited := []byte(withNewline(place.ReplaceAllString(withNewline(strings.TrimPrefix(string(text), "\ufeff")), line)))
-		if c, err := system.ParseConfig(edited); err == nil && c.Undo == on {
+		if c, err := system.ParseConfig(edited); err == nil && says(c) {
 			return durable.WriteBytes(file, info.Mode().Perm(), edited)
 		}
 	}
 	return host.Refused("%s has a layout that this command cannot edit: set `%s` there by hand", file, line)
 }
 
-// UndoNote tells the operator the effect of `undo: true` on the enabled host below root.
-func UndoNote(root string) string {
-	const note = "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
-	if c, err := OpenLocal(host.Config{Root: root}).hostConfig(); err == nil && installer.Manager(c) != (apt.Manager{}) {
-		return note + "; with dnf, the kernel, glibc, rpm, dnf, dbus, setup and the SELinux policy stay, and a new kernel has no fallback"
+// UndoNote tells the operator whether the enabled host below root can undo a patch.
+func UndoNote(root string) (string, error) {
+	const on = "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
+	switch c, err := OpenLocal(host.Config{Root: root}).hostConfig(); {
+	case err != nil:
+		return "", err
+	case c.NoUndo:
+		return "undo is off: the next patch deletes any old versions that the host has kept", nil
+	case !c.Undo:
+		return "undo is off, as before: add --undo to have a failed patch taken back", nil
+	case installer.Manager(c) != (apt.Manager{}):
+		return on + "; with dnf, the kernel, glibc, rpm, dnf, dbus, setup and the SELinux policy stay, " +
+			"and a new kernel has no fallback", nil
 	}
-	return note
+	return on, nil
 }
 
 func withNewline(text string) string { return strings.TrimSuffix(text, "\n") + "\n" }

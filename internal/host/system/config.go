@@ -21,9 +21,10 @@ const ConfigFile = "/etc/theseus/host.yaml"
 
 // ConfigTemplate is the file that `theseus host enable` writes.
 const ConfigTemplate = `# This file allows Theseus to patch and reboot this host. "theseus host disable" ends that.
-#
+
+undo: true                            # keep the old versions, and reinstall them if a turn fails
+
 # exclude: [grafana, "nvidia-*"]      # packages that a patch leaves out
-# undo: true                          # keep the old versions, and reinstall them if a turn fails
 # before: tar -C / -czf /root/etc.tgz etc   # runs as root before the first package is installed
 # after: if etckeeper unclean; then etckeeper commit patch; fi   # and after the last
 # healthy: test -d /srv/data/www      # runs as root, and succeeds if the host is well
@@ -44,6 +45,7 @@ type Config struct {
 	Before, After, Healthy, Reboot string   // lines for sh -c
 	PackageManager                 string   // "apt", "dnf", or "" for the host's default
 	Undo                           bool     // a patch keeps the old versions, and boots a new kernel on trial
+	NoUndo                         bool     // undo is false, and not just missing
 	NoRefresh                      bool     // only a patch refreshes the lists, or downloads debs
 	RemoveOldKernels               bool
 	KeepOldKernels                 bool // remove-old-kernels is false, and not just missing
@@ -115,6 +117,7 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.KeepOldKernels = !c.RemoveOldKernels && value.Tag != "!!null"
 	case "undo":
 		c.Undo, err = parseSwitch(value)
+		c.NoUndo = !c.Undo && value.Tag != "!!null"
 	case "refresh":
 		var on bool
 		on, err = parseSwitch(value)

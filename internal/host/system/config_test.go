@@ -10,10 +10,10 @@ import (
 )
 
 func TestParseConfig(t *testing.T) {
-	if c, err := ParseConfig([]byte(ConfigTemplate)); err != nil || !reflect.DeepEqual(c, Config{}) {
+	if c, err := ParseConfig([]byte(ConfigTemplate)); err != nil || !reflect.DeepEqual(c, Config{Undo: true}) {
 		t.Errorf("the template: %+v, %v", c, err)
 	}
-	examples := ConfigTemplate[strings.Index(ConfigTemplate, "# exclude"):]
+	examples := ConfigTemplate[strings.Index(ConfigTemplate, "undo:"):]
 	c, err := ParseConfig([]byte(regexp.MustCompile(`(?m)^# `).ReplaceAllString(examples, "")))
 	want := Config{Exclude: []string{"grafana", "nvidia-*"}, Ignore: []string{"backup-*", "/mnt/usb"},
 		Undo: true, Before: "tar -C / -czf /root/etc.tgz etc", After: "if etckeeper unclean; then etckeeper commit patch; fi",

@@ -37,10 +37,10 @@ func enableCommand(a *cli.App) *cobra.Command {
 		if err == nil && c.Flags().Changed("undo") {
 			err = patch.SetUndo(root, undo)
 		}
-		if undo {
-			notes = append(notes, patch.UndoNote(root))
-		} else if c.Flags().Changed("undo") {
-			notes = append(notes, "undo is off: the next patch deletes the old versions that the host has kept")
+		if err == nil {
+			var note string
+			note, err = patch.UndoNote(root)
+			notes = append(notes, note)
 		}
 		if err == nil && len(keys) > 0 {
 			err = patch.PinHostKeys(root, trust.Keys())
@@ -63,11 +63,15 @@ func enableCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 Run it as root on each host. It needs no login. Register the host's services first: a reboot
-checks only the services that are registered or adopted.`
+checks only the services that are registered or adopted.
+
+The host then keeps the old versions in each patch, and reinstalls them if its turn fails, unless you
+give --undo=false. A host that is enabled already keeps its setting, unless you give the flag.`
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil,
 		"public key, or file with one, that may sign a package of debs or of the root helper (repeatable; replaces the earlier ones)")
 	c.Flags().BoolVar(&takeOver, "take-over", false, "turn unattended-upgrades or dnf-automatic off, until 'theseus host disable'")
-	c.Flags().BoolVar(&undo, "undo", false, "keep the old versions in each patch, and take a failed turn back; --undo=false ends that")
+	c.Flags().BoolVar(&undo, "undo", false,
+		"keep the old versions, and take a failed turn back (the default for a newly enabled host); --undo=false ends that")
 	c.Flags().StringVar(&root, "root", "", services.RootUsage)
 	return cli.Offline(c)
 }

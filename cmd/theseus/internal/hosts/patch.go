@@ -45,8 +45,8 @@ First every host downloads its updates. In its turn, a host stops the services t
 affect, installs, reboots if it needs to, and must become healthy before the next host starts.
 With FILE, the updates come from a package that theseus package build --for or --debs has made.
 
-A host that was enabled with --undo reinstalls its old versions if its turn fails. The exit code is then 7
-if it is healthy again, and 8 if not. A host without --undo keeps the updates of a failed turn. Hosts
+A host reinstalls its old versions if its turn fails (see host enable --undo). The exit code is then 7
+if it is healthy again, and 8 if not. A host with undo off keeps the updates of a failed turn. Hosts
 that have finished their turns keep theirs in either case: see theseus run undo.` + hostRunHelp
 	orderOf := patchFlags(c.Flags())
 	only := c.Flags().StringArray("only", nil, "install only the updates of these `PACKAGES`, such as libssl3,curl, with what they need")
@@ -76,7 +76,7 @@ func undoCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("undo", "Reinstall the versions that each host had before its last patch", 0, 0, nil)
 	c.Long = c.Short + `.
 
-The hosts must have been enabled with --undo before that patch. They take turns as in a patch. Data,
+The hosts must have had their undo on during that patch. They take turns as in a patch. Data,
 kernels and the effects of maintainer scripts stay. Later patches leave out the versions that were undone.` + hostRunHelp
 	installs := installFlags(c.Flags())
 	return withHostRun(a, c, func([]string) model.HostRun {

@@ -24,7 +24,7 @@ func RunUndoCommand(a *cli.App) *cobra.Command {
 
 Without an ID it takes the only open patch, or else the last one. It ends that run, and also works
 where a service is down. If no fault and no theseus host withhold points to a suspect, all
-updates of the patch are withheld. The hosts must have been enabled with --undo before the patch.
+updates of the patch are withheld. The hosts must have had their undo on during the patch.
 If a host is installing or rebooting, the command first pauses the patch, and waits for that turn.
 On a terminal the command shows the plan, and asks for confirmation.`
 	f := c.Flags()

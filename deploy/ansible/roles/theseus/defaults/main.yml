@@ -25,6 +25,7 @@ theseus_upgrade_flags: ""
 theseus_undo: false
 
 # true runs `theseus host enable --take-over`, which also turns unattended-upgrades or dnf-automatic off. false changes nothing.
+# A host that this enables for the first time also gets the undo.
 theseus_take_over: false
 
 # Labels of this host, such as {env: staging}. Its other labels stay.
