@@ -38,6 +38,7 @@ type operatingSystem struct {
 	ownTestFails func() bool // nil if host.yaml has no healthy command
 
 	updates       []model.PackageChange // if set, offered instead of the libc6 update
+	leftOut       []string              // the updates that a freeze leaves out
 	harmless      bool                  // the update does not affect db
 	asksForReboot bool                  // the update asks for a reboot once it is installed
 	installTakes  time.Duration
@@ -194,7 +195,8 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ mod
 	if run != "" && !slices.Contains(keep, run) {
 		s.t.Errorf("the open patch %s is not among %v", run, keep)
 	}
-	return host.Frozen{Run: run, Fixes: s.system.fixes, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
+	f := host.Frozen{Run: run, Fixes: s.system.fixes, Packages: s.system.changes(), LeftOut: s.system.leftOut, Needs: n}
+	return f, cmp.Or(err, s.note("download"), s.errs["Freeze"])
 }
 
 func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err error) {

@@ -43,7 +43,7 @@ func (t *turn) install(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := t.leaveOutWithheld(ctx); err != nil {
+	if err := t.settleUpdates(ctx); err != nil {
 		return err
 	}
 	err := t.awaitInstallation(ctx, func() error {
@@ -53,7 +53,7 @@ func (t *turn) install(ctx context.Context) error {
 		if err := t.confirmWayBack(ctx); err != nil {
 			return err
 		}
-		return t.leaveOutWithheld(ctx)
+		return t.settleUpdates(ctx)
 	})
 	if errors.As(err, new(shieldedFailure)) && !t.Journal.Shield.Failed {
 		return t.installUnshielded(ctx)

@@ -131,7 +131,7 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 		}
 	}
 	more, err := a.workFindings(ctx, order, p.HostWork, f.Needs, services)
-	p.Findings = slices.Concat(found, p.Findings, more)
+	p.Findings = slices.Concat(found, p.Findings, missedFindings(order, f.LeftOut, f.Needs.Withheld), more)
 	return p, err
 }
 

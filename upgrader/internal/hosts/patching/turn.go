@@ -81,6 +81,9 @@ func (t *turn) Ready(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
 	}
+	if err := t.checkNamed(); err != nil {
+		return err
+	}
 	out := t.scope()
 	if why := t.needs.Locked; why != "" && (t.needs.Pending || out.Member) {
 		return fmt.Errorf("%s: %s", t.Self.Name, why)
@@ -171,6 +174,9 @@ func (t *turn) Perform(ctx context.Context) error {
 		return err
 	}
 	if err := t.checkTrial(); err != nil {
+		return err
+	}
+	if err := t.checkNamed(); err != nil {
 		return err
 	}
 	if t.needs.Pending {
