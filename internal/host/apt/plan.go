@@ -43,7 +43,7 @@ var samePhase = []string{"-o", "APT::Machine-ID=74686573657573000000000000000000
 // Simulate returns what a command of apt-get would do.
 func Simulate(ctx context.Context, options []string, command ...string) (pkgmgr.Transaction, error) {
 	quiet := []string{"--simulate", "-o", "APT::Get::AutomaticRemove=false", "-o", "APT::Get::Assume-Yes=false"}
-	out, err := pkgmgr.Run(ctx, "apt-get", slices.Concat(options, command, quiet, samePhase)...)
+	out, err := runUnbarred(ctx, "apt-get", slices.Concat(options, command, quiet, samePhase)...)
 	return parseSimulation(out), err
 }
 

@@ -32,7 +32,7 @@ var (
 
 // ReadPolicies returns the policies of packages, by apt's names for them.
 func ReadPolicies(ctx context.Context, options, names []string) (map[string]Policy, error) {
-	out, err := pkgmgr.Run(ctx, "apt-cache", slices.Concat(options, samePhase, []string{"policy", "--"}, names)...)
+	out, err := runUnbarred(ctx, "apt-cache", slices.Concat(options, samePhase, []string{"policy", "--"}, names)...)
 	all := map[string]Policy{}
 	var name, version string
 	var phased, halted bool

@@ -49,7 +49,7 @@ func Unattended(ctx context.Context) []string {
 	if strings.Contains(set, "REBOOT='true'") {
 		what += " and reboot"
 	}
-	return []string{"unattended-upgrades may " + what + " on its own, and installs versions that bake or are withheld: `" +
+	return []string{"unattended-upgrades may " + what + " on its own, and installs versions that still bake: `" +
 		takeover.Command + "` turns it off"}
 }
 

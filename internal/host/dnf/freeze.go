@@ -137,5 +137,5 @@ func (d Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, installed pkgmgr.
 func (d Manager) Script(p pkgmgr.Patch, _ system.Config, changes []model.PackageChange) (string, error) {
 	return `[ ! -e attempt.2 ] || dnf --disablerepo='*' check --duplicates ||
 	finish "the check after an interruption, which needs 'dnf remove --duplicates',"
-dnf --assumeyes --cacheonly ` + pkgmgr.Quoted(d.upgradeArgs(p, changes)) + ` || finish dnf`, nil
+` + pkgmgr.OwnCall + ` dnf --assumeyes --cacheonly ` + pkgmgr.Quoted(d.upgradeArgs(p, changes)) + ` || finish dnf`, nil
 }

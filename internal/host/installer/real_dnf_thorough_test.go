@@ -50,3 +50,15 @@ func TestRealDnfUndo_Accounts(t *testing.T) {
 		grep -q '"stays": *"glibc' $record; sed -i 's/"stays": *"glibc[^"]*"/"secured":true/g' $record`
 	onRealHosts(t, dnf.Manager{}, map[string]undoStory{"now": story, "earlier release": earlier}, (*realHost).playRPMUndo)
 }
+
+func TestRealDnf_BarsOtherUpdaters(t *testing.T) {
+	const automatic = `printf '%s\n' '[commands]' apply_updates=yes network_online_timeout=0 '[base]' best=0 \
+			'[emitters]' emit_via=stdio >/var/auto.conf
+		/usr/bin/python3 -c 'import dnf.automatic.main as m; exit(m.main(["/var/auto.conf"]))'`
+	onRealHosts(t, dnf.Manager{}, map[string]string{"one version": "2-1"}, func(h *realHost, version string) {
+		h.redHat(withheldBuilds("Requires: lib >= 2"))
+		h.bar(version, automatic, dnf.SetBars)
+		h.Check(dnf.SetBars(nil))
+		h.sh("test ! -e /var/plugins/theseus_withheld.py")
+	})
+}

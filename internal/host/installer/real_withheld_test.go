@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/dnf"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	"github.com/theseusd/theseus/model"
 )
 
 // withholding is a patch of lib, of app, which needs the new lib, and of db.
@@ -68,5 +69,31 @@ func TestRealDnf_Withheld(t *testing.T) {
 	onRealHosts(t, dnf.Manager{}, withholdings(), func(h *realHost, c withholding) {
 		h.redHat(withheldBuilds("Requires: lib >= 2"))
 		h.withhold(c)
+	})
+}
+
+// bar withholds a version of lib from other updaters. Theseus must still see its update, and be able to install it.
+func (h *realHost) bar(version, upgrade string, setBars func([]pkgmgr.Bar) error) {
+	list := []model.PackageVersion{{Package: "lib", Version: version}}
+	h.Check(setBars(pkgmgr.BarsOf(list, h.patch.Manager.Builds(h.Context()).Sources())))
+	h.sh(upgrade)
+	if version == "1.5" {
+		h.Says(fmt.Sprint(h.installed()), "app:2...db:2...lib:2")
+		return
+	}
+	h.Says(fmt.Sprint(h.installed()), "app:1...db:2...lib:1")
+	frozen, _, err := h.freeze(everything)
+	h.Check(err)
+	h.Says(h.install(frozen), "")
+	h.Says(fmt.Sprint(h.installed()), "app:2...db:2...lib:2")
+}
+
+func TestRealApt_BarsOtherUpdaters(t *testing.T) {
+	cases := map[string]string{"one version": "1:2", "all versions": "", "earlier version": "1.5"}
+	onRealHosts(t, apt.Manager{}, cases, func(h *realHost, version string) {
+		h.debian(withheldBuilds("Depends: lib (>= 2)"))
+		h.bar(version, "apt-get update; apt-get --yes upgrade", apt.SetBars)
+		h.Check(apt.SetBars(nil))
+		h.sh("test ! -e " + apt.BarFile)
 	})
 }

@@ -3,6 +3,7 @@ package patch
 import (
 	"context"
 	"maps"
+	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -56,6 +57,11 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	}
 	if s.FloatingAddresses, err = condition.FloatingAddresses(ctx, c.Ignore); err != nil {
 		s.Warnings = append(s.Warnings, "its floating addresses are unknown: "+err.Error())
+	}
+	if s.Enabled && os.Geteuid() == 0 {
+		if err := renewBars(ctx, c); err != nil {
+			s.Warnings = append(s.Warnings, "could not "+err.Error())
+		}
 	}
 	if err := addUpdates(ctx, &s, c); err != nil {
 		return s, err

@@ -41,9 +41,14 @@ func TakeOver(ctx context.Context, root string) (notes []string, err error) {
 		"turns unattended-upgrades on again: remove that setting, and repeat this command", takeover.AptFile)
 }
 
-// HandBack undoes TakeOver. It returns notes for the operator.
+// HandBack undoes TakeOver, and opens the withheld versions to other updaters. It returns notes for the operator.
 func HandBack(ctx context.Context, root string) (notes []string, err error) {
 	root = disk.AbsoluteRoot(root)
+	if root == "" { // no other host has bars
+		if err := removeBars(); err != nil {
+			return nil, err
+		}
+	}
 	taken := !takeover.Since(root).IsZero()
 	if err := takeover.End(ctx, root); err != nil || !taken {
 		return nil, err

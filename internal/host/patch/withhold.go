@@ -16,7 +16,8 @@ import (
 
 // Withhold implements host.System.Withhold for a current root helper.
 func (l Local) Withhold(ctx context.Context, run string, list []model.PackageVersion) error {
-	if _, err := l.hostConfig(); err != nil {
+	c, err := l.hostConfig()
+	if err != nil {
 		return err
 	}
 	if most := 2 * withheld.Limit; len(list) > most { // a search or a catch-up adds the updates that it does not want
@@ -33,7 +34,11 @@ func (l Local) Withhold(ctx context.Context, run string, list []model.PackageVer
 	if err := makePatchDir(); err != nil {
 		return err
 	}
-	return disk.WriteJSON(pkgmgr.WithheldFile, list)
+	if err := disk.WriteJSON(pkgmgr.WithheldFile, list); err != nil {
+		return err
+	}
+	renewBars(ctx, c) // a patch does not need them; Status tries again, and reports a failure
+	return nil
 }
 
 func (l Local) withholdFrom(ctx context.Context, run string, list []model.PackageVersion) error {

@@ -41,6 +41,7 @@ func RunIn(ctx context.Context, dir, program string, args ...string) (string, er
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "LC_ALL=C", "LANGUAGE=", "PATH="+SearchPath) // Python ranks LANGUAGE above LC_ALL
+	cmd.Env = append(cmd.Env, OwnCall)
 	cmd.Stderr, cmd.WaitDelay = &stderr, 5*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	out, err := cmd.Output()

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// WithheldFile is the host's copy of the cluster's withheld versions. Its names are only compared with those that the
-// package manager has resolved, and never reach a command.
+// WithheldFile is the host's copy of the cluster's withheld versions. Its names are compared with those that the
+// package manager has resolved, and written as a Bar. They never reach a command.
 const WithheldFile = system.PatchDir + "/withheld.json"
 
 // Withheld names the changes that WithheldFile keeps out.

@@ -32,9 +32,10 @@ type Watcher struct {
 	reporter  reporter
 	foreign   foreignWatch
 
-	quickBusy sync.Mutex    // held during a refresh for quickStatus
-	sharing   chan struct{} // holds a value while the host's list of withheld versions must not change
-	reporting chan struct{} // holds a value during withReporter
+	quickBusy sync.Mutex             // held during a refresh for quickStatus
+	sharing   chan struct{}          // holds a value while the host's list of withheld versions must not change
+	given     []model.PackageVersion // the last such list; guarded by sharing
+	reporting chan struct{}          // holds a value during withReporter
 
 	mu        sync.Mutex            // guards the fields below, and the file of securitySince
 	status    *model.HostStatus     // the host's last known status
@@ -118,7 +119,7 @@ func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
 	began := ledger.Stamp()
-	unshared := w.shareWithheld(ctx)
+	unshared := w.shareWithheld(ctx, false)
 	s, err := w.System.Status(ctx)
 	if unshared != nil {
 		s.Warnings = append(s.Warnings, "its list of withheld versions is out of date: "+ledger.Brief(unshared))

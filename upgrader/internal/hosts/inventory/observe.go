@@ -25,6 +25,7 @@ func (w *Watcher) WatchStatus(ctx context.Context) error {
 	var addresses addressWatch
 	var logged string
 	for sleep.For(ctx, monitor.RestPolls*w.Poll) {
+		w.shareWithheld(ctx, true) // other updaters may run at any time; refreshStatus reports a failure
 		w.observeIfDue(ctx, &pace)
 		w.watchAddresses(ctx, &addresses)
 		err := w.withReporter(ctx, func() error {

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"context"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
@@ -9,8 +10,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// shareWithheld gives this host the cluster's withheld versions, unless it is freezing a patch.
-func (w *Watcher) shareWithheld(ctx context.Context) error {
+// shareWithheld gives this host the cluster's withheld versions, unless it is freezing a patch. With onlyNew, it
+// trusts that the host still has the last list.
+func (w *Watcher) shareWithheld(ctx context.Context, onlyNew bool) error {
 	select {
 	case w.sharing <- struct{}{}:
 		defer func() { <-w.sharing }()
@@ -21,7 +23,17 @@ func (w *Watcher) shareWithheld(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return w.System.Withhold(ctx, "", w.WithFlavours(ctx, withheld.Versions(entries)), nil)
+	list := withheld.Versions(entries)
+	if onlyNew && slices.Equal(list, w.given) {
+		return nil
+	}
+	return w.give(ctx, list)
+}
+
+// give replaces the host's list. After a failure, the next refresh of the status repeats the call.
+func (w *Watcher) give(ctx context.Context, list []model.PackageVersion) error {
+	w.given = list
+	return w.System.Withhold(ctx, "", w.WithFlavours(ctx, list), nil)
 }
 
 // Withholding calls freeze while this host leaves out exactly the versions in list.
@@ -32,7 +44,7 @@ func (w *Watcher) Withholding(ctx context.Context, list []model.PackageVersion, 
 	case <-ctx.Done():
 		return host.Frozen{}, model.Problemf(model.Conflict, "another patch is being prepared")
 	}
-	if err := w.System.Withhold(ctx, "", w.WithFlavours(ctx, list), nil); err != nil {
+	if err := w.give(ctx, list); err != nil {
 		return host.Frozen{}, err
 	}
 	return freeze()

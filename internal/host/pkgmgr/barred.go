@@ -1,0 +1,61 @@
+package pkgmgr
+
+import (
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+// OwnCall is in the environment of the package managers that Theseus runs.
+const OwnCall = "THESEUS_SEES_WITHHELD=1"
+
+// Bar is a withheld version in the form for other updaters, such as unattended-upgrades.
+type Bar struct {
+	Packages []string `json:"packages"` // binaries
+	Versions string   `json:"versions"` // a regular expression that both apt and Python read
+}
+
+// BarsOf returns a Bar for each entry of a list. sources has the source of each installed package.
+func BarsOf(list []model.PackageVersion, sources map[string]string) (bars []Bar) {
+	installed := slices.Sorted(maps.Keys(sources))
+	for _, entry := range list {
+		var changes []model.PackageChange
+		for _, name := range installed {
+			changes = append(changes, model.PackageChange{Name: name, To: entry.Version})
+		}
+		names := update.Withheld(changes, []model.PackageVersion{entry}, sources)
+		if !slices.Contains(names, entry.Package) { // an update may bring it
+			names = append(names, entry.Package)
+		}
+		bars = append(bars, Bar{Packages: names, Versions: versionPattern(entry.Version)})
+	}
+	return bars
+}
+
+// versionPattern matches the versions that an entry covers: with any epoch, and also after a rebuild.
+func versionPattern(version string) string {
+	if version == "" {
+		return "."
+	}
+	plain := version[strings.Index(version, ":")+1:]
+	return `^([0-9]+:)?` + regexp.QuoteMeta(plain) + `(\+b[0-9]+)?$`
+}
+
+// WriteIfChanged leaves a file alone that has the text already, because its time is a part of StateKey.
+func WriteIfChanged(file, text string) error {
+	if disk.ReadText(file) == text {
+		return nil
+	}
+	if err := tree.MakeDirs(filepath.Dir(file)); err != nil {
+		return err
+	}
+	return durable.WriteBytes(file, 0o644, []byte(text))
+}
