@@ -238,7 +238,7 @@ func New(c Config) *Upgrader {
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell, Ping: c.Cluster.Ping, Started: u.agent.Services.Started})
 	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
 		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, PrometheusUptime: promquery.Uptime,
-		PrometheusReach: promquery.Examine, Peers: c.Cluster, Log: c.Log}
+		PrometheusReach: promquery.Examine, PrometheusBacking: promquery.Survey, Peers: c.Cluster, Log: c.Log}
 	local.Handle(c.Cluster, hosts.PathAlertTest, u.Hosts.AnswerAlertTest)
 	u.Notifier.Hosts = u.Hosts
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,

@@ -37,6 +37,27 @@ type Seen struct {
 	Error  string   `json:"error,omitempty"` // why there is no answer
 	Since  string   `json:"since,omitempty"` // of the error, or since when some series has been firing
 	Series []Series `json:"series,omitempty"`
+	// Backing is that of the last answer without an error.
+	Backing Backing `json:"backing,omitzero" level:"13"`
+}
+
+// Backing is what a server such as Thanos shows of the servers behind it.
+type Backing struct {
+	Rules   int  `json:"rules,omitempty"`   // the number of alerting rules that the query may select
+	Targets bool `json:"targets,omitempty"` // it has current samples of the metric up
+}
+
+// Loss describes what is missing in a later Backing, or returns "". People delete rules too, so the loss of only some
+// counts only if it coincides with the end of a hold.
+func (b Backing) Loss(now Backing, endsHold bool) string {
+	shrunk := now.Rules < b.Rules
+	switch {
+	case shrunk && now.Rules == 0, shrunk && endsHold:
+		return fmt.Sprintf("lists only %d of its %s", now.Rules, model.Counted(b.Rules, "alerting rule"))
+	case b.Targets && !now.Targets:
+		return "no longer has samples of any target"
+	}
+	return ""
 }
 
 // Series is an alert that fires, or has ended during a bake.
@@ -68,6 +89,7 @@ func (s *Series) fire(a Answer) {
 // Answer is the result of one query, with the circumstances.
 type Answer struct {
 	Series    []string // the labels of each, sorted
+	Backing   Backing
 	Error     string
 	At        string
 	Disturbed bool // a host of the source is out
@@ -95,12 +117,13 @@ func (r Record) ForLeader(boot string) Record {
 
 // After returns the memory with a further answer. An error ends no series.
 func (s Seen) After(a Answer) Seen {
-	next := Seen{Boot: s.Boot, Error: a.Error}
+	next := Seen{Boot: s.Boot, Error: a.Error, Backing: a.Backing}
 	if a.Error != "" || len(a.Series) > 0 {
 		next.Since = cmp.Or(s.Since, a.At)
 	}
 	if a.Error != "" {
 		next.Series = s.Series
+		next.Backing = s.Backing
 		return next
 	}
 	ended := slices.Clone(s.Series)

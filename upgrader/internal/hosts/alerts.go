@@ -97,13 +97,22 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 	if errors.Is(err, promquery.ErrQuery) || errors.Is(err, promquery.ErrAddress) {
 		return c, false, model.Problemf(model.Malformed, "%v", err)
 	}
-	if err == nil {
-		err = s.doubtQuiet(ctx, c.Server, q.Query, series, 0)
-	}
 	if old != nil && old.Query == q.Query {
 		c.Source.Seen = old.Seen
 	}
-	c.Source.Seen = c.Source.Seen.After(answerOf(p, c.Source, series, err))
+	if c.Server.URL != kept.URL {
+		c.Source.Seen.Backing = hold.Backing{}
+	}
+	var backing hold.Backing
+	if err == nil {
+		backing, err = s.checkBacking(ctx, p, c.Server, c.Source, series, 0)
+	}
+	if err == nil {
+		err = s.doubtQuiet(ctx, c.Server, q.Query, series, 0)
+	}
+	a := answerOf(p, c.Source, series, err)
+	a.Backing = backing
+	c.Source.Seen = c.Source.Seen.After(a)
 	return c, true, nil
 }
 

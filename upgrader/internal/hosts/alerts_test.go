@@ -2,12 +2,14 @@ package hosts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
@@ -57,6 +59,63 @@ func TestAlerts_QueryMatchesNoRule(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestAlerts_LostPrometheus(t *testing.T) {
+	type moment struct {
+		firing, warns bool
+		rules         int
+		noTargets     bool
+		pending       []string
+	}
+	whole, firing, warning := moment{rules: 3}, moment{rules: 3, firing: true}, moment{warns: true}
+	for name, story := range map[string]struct {
+		moments []moment
+		want    string // a part of the error; "" for a quiet source
+	}{
+		"dropped":             {[]moment{firing, warning, {}}, "lists only 0 of its 3 alerting rules"},
+		"dropped while quiet": {[]moment{whole, {}}, "lists only 0"},
+		"one of several":      {[]moment{whole, warning, {rules: 2}, {rules: 2}}, "lists only 2"},
+		"with its alert":      {[]moment{firing, {rules: 2}}, "lists only 2"},
+		"no remote writes":    {[]moment{{firing: true}, {noTargets: true}}, "no longer has samples"},
+		"restarted":           {[]moment{firing, {}, {rules: 3, pending: []string{"Down"}}}, "about to fire Down"},
+		"back":                {[]moment{firing, warning, {}, whole}, ""},
+		"rule deleted":        {[]moment{whole, {rules: 2}}, ""},
+		"never listed any":    {[]moment{{firing: true, noTargets: true}, warning, {noTargets: true}}, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			inCluster(t, fsm.Level, func(c *cluster) {
+				now := story.moments[0]
+				q := quietSource(c)
+				c.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return 24 * time.Hour, true }
+				c.Prometheus = func(context.Context, model.AlertServer, string) ([]string, error) {
+					switch {
+					case now.warns:
+						return nil, errors.New("series may be missing")
+					case now.firing:
+						return []string{`Down{job="shop"}`}, nil
+					}
+					return nil, nil
+				}
+				c.PrometheusBacking = func(context.Context, model.AlertServer, string) (promquery.Backing, error) {
+					b := hold.Backing{Rules: now.rules, Targets: !now.noTargets}
+					return promquery.Backing{Backing: b, Unsettled: now.pending}, nil
+				}
+				_, err := c.SetAlertSource(t.Context(), q, "eve")
+				c.ok(err)
+				for _, now = range story.moments[1:] {
+					time.Sleep(reachPause)
+					c.ok(c.recordAlerts(t.Context(), c.picture(), "boot"))
+					c.surveys = surveys{} // as after a change of the leader
+				}
+				seen := c.picture().Holds.Sources[0].Seen
+				quiet := seen.Error == "" && len(seen.Firing()) == 0
+				if quiet != (story.want == "") || !strings.Contains(seen.Error, story.want) {
+					t.Errorf("%s: got %+v, want %q", name, seen, story.want)
+				}
+			})
+		})
+	}
 }
 
 func TestAlerts_Header(t *testing.T) {

@@ -73,10 +73,16 @@ func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.S
 	} else {
 		err = s.doubtEnd(ctx, server, source, series)
 	}
+	var backing hold.Backing
+	if err == nil {
+		backing, err = s.checkBacking(ctx, p, server, source, series, maxAge)
+	}
 	if err == nil {
 		err = s.doubtQuiet(ctx, server, source.Query, series, maxAge)
 	}
-	return answerOf(p, source, series, err)
+	a := answerOf(p, source, series, err)
+	a.Backing = backing
+	return a
 }
 
 func answerOf(p ledger.Picture, source hold.Source, series []string, err error) hold.Answer {

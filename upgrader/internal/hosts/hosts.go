@@ -69,11 +69,14 @@ type Service struct {
 	PrometheusUptime func(context.Context, model.AlertServer) (_ time.Duration, known bool)
 	// PrometheusReach is promquery.Examine.
 	PrometheusReach func(ctx context.Context, s model.AlertServer, query string) promquery.Reach
-	Peers           peer.Caller
-	Log             *slog.Logger
+	// PrometheusBacking is promquery.Survey.
+	PrometheusBacking func(ctx context.Context, s model.AlertServer, query string) (promquery.Backing, error)
+	Peers             peer.Caller
+	Log               *slog.Logger
 
 	proofs   proofCache
 	silences silences
+	surveys  surveys
 	reaches  reaches
 }
 

@@ -34,6 +34,7 @@ func inCluster(t *testing.T, level int, test func(*cluster)) {
 		c := &cluster{t: t, records: records}
 		c.Service = &Service{Records: c, Cluster: c, Checker: c, Agents: c, Restarting: func() ([]model.Finding, error) { return c.restarting, nil }}
 		c.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.Reach) { return none }
+		c.PrometheusBacking = func(context.Context, model.AlertServer, string) (none promquery.Backing, _ error) { return none, nil }
 		c.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
 		for _, id := range []string{"1", "2", "3"} {
 			c.must(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}})

@@ -149,6 +149,7 @@ func checkedHosts(p *process) *hosts.Service {
 	s.Agents = p.agent.Hosts()
 	s.Prometheus = p.askPrometheus
 	s.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.Reach) { return none }
+	s.PrometheusBacking = func(context.Context, model.AlertServer, string) (none promquery.Backing, _ error) { return none, nil }
 	s.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return time.Hour, true }
 	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
 	return s

@@ -20,7 +20,7 @@ import (
 )
 
 // startPrometheus returns once both alerts of a real server fire.
-func startPrometheus(t *testing.T) model.AlertServer {
+func startPrometheus(t *testing.T, flags ...string) model.AlertServer {
 	needs.Program(t, "prometheus")
 	dir := t.TempDir()
 	promserver.Write(t, dir, "127.0.0.1", map[string]string{"ShopDown": "vector(1)", "TheseusMemberDown": "vector(1)"})
@@ -37,7 +37,8 @@ func startPrometheus(t *testing.T) model.AlertServer {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(t.Context(), "prometheus", strings.Fields(promserver.Args+" --web.listen-address=127.0.0.1:0")...)
+	flags = append(flags, "--web.listen-address=127.0.0.1:0")
+	cmd := exec.CommandContext(t.Context(), "prometheus", append(strings.Fields(promserver.Args), flags...)...)
 	cmd.Dir, cmd.Stderr = dir, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -162,5 +163,17 @@ func TestCheck_BadServers(t *testing.T) {
 		if err := Check(s); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%.40s: got %v", s.URL, err)
 		}
+	}
+}
+
+func TestExamine_RealReceiver(t *testing.T) {
+	s := startPrometheus(t, "--web.enable-remote-write-receiver")
+	const query = `ALERTS{severity="page"}`
+	r := Examine(t.Context(), s, query)
+	for try := 0; r.Failed && try < 30; try++ { // a busy machine may miss the timeout
+		r = Examine(t.Context(), s, query)
+	}
+	if got := verdict(r); !strings.HasPrefix(got, "doubt") || !strings.Contains(got, "another server") {
+		t.Errorf("got %s, want a doubt", got)
 	}
 }

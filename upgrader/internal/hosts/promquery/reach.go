@@ -21,6 +21,8 @@ import (
 const (
 	alertsMetric = "ALERTS"
 	stateLabel   = "alertstate"
+	// groupLabel is the label in which vmalert names the group of a rule.
+	groupLabel = "alertgroup"
 	// listLimit is the size of the longest list of rules or of a label's values, in bytes.
 	listLimit = 32 << 20
 )
@@ -73,6 +75,9 @@ type examiner struct {
 type rule struct {
 	Type, Name, Query string
 	Labels            map[string]string
+	State, Health     string
+
+	group string
 }
 
 // errNoList marks a server that lacks a route, or a proxy that does not pass it on.
@@ -127,11 +132,18 @@ func (e *examiner) examineAlerts(ctx context.Context, s selector) (Reach, error)
 			return Reach{}, err
 		}
 	}
+	why := fmt.Sprintf("no rule of %s, apart from those of Theseus, gives %.100s%s: correct the query",
+		Place(e.server), plain(strings.Join(conditions, ",")), e.severities(s))
 	if counted == 0 {
-		return Reach{Never: Place(e.server) + " has no alerting rule, apart from any of Theseus: load your rules there"}, nil
+		why = Place(e.server) + " has no alerting rule, apart from any of Theseus: load your rules there"
 	}
-	return Reach{Never: fmt.Sprintf("no rule of %s, apart from those of Theseus, gives %.100s%s: correct the query",
-		Place(e.server), plain(strings.Join(conditions, ",")), e.severities(s))}, nil
+	switch alone, err := standsAlone(ctx, e.server); {
+	case err != nil:
+		return Reach{}, err
+	case alone:
+		return Reach{Never: why}, nil
+	}
+	return Reach{Doubt: why + ", unless another server sends these alerts"}, nil
 }
 
 // severities names the severities that the rules give, if a selector asks for one.
@@ -151,18 +163,9 @@ func (e *examiner) severities(s selector) string {
 
 // canMatch reports whether an alert of a rule could have the labels that a selector asks for.
 func (e *examiner) canMatch(ctx context.Context, r rule, s selector) (bool, error) {
-	var inherited []matcher // of the labels that the alert can only get from the series of its expression
-	for _, m := range s.matchers {
-		value, isSet := r.Labels[m.label]
-		switch {
-		case m.label == prom.AlertNameLabel && !m.matches(r.Name):
-			return false, nil
-		case m.label == prom.AlertNameLabel, m.label == stateLabel, strings.Contains(value, "{{"):
-		case isSet && !m.matches(value):
-			return false, nil
-		case !isSet && !m.matches("") && !strings.Contains(r.Query, m.label): // an expression can make up a label that it names
-			inherited = append(inherited, m)
-		}
+	inherited, possible := r.fits(s)
+	if !possible {
+		return false, nil
 	}
 	for _, m := range inherited {
 		values, err := e.valuesOf(ctx, m.label, "{"+m.text+`,__name__!~"ALERTS|ALERTS_FOR_STATE"}`)
@@ -173,34 +176,63 @@ func (e *examiner) canMatch(ctx context.Context, r rule, s selector) (bool, erro
 	return true, nil
 }
 
-func (e *examiner) readRules(ctx context.Context) error {
+// fits reports whether a rule's own name and labels allow a selector. It returns the conditions on the labels that the
+// alert can only get from the series of its expression.
+func (r rule) fits(s selector) (inherited []matcher, possible bool) {
+	for _, m := range s.matchers {
+		value, isSet := r.Labels[m.label]
+		switch {
+		case m.label == prom.AlertNameLabel && !m.matches(r.Name):
+			return nil, false
+		case m.label == prom.AlertNameLabel, m.label == stateLabel, strings.Contains(value, "{{"):
+		case m.label == groupLabel && r.group != "" && m.matches(r.group):
+		case isSet && !m.matches(value):
+			return nil, false
+		case !isSet && !m.matches("") && !strings.Contains(r.Query, m.label): // an expression can make up a label that it names
+			inherited = append(inherited, m)
+		}
+	}
+	return inherited, true
+}
+
+func (e *examiner) readRules(ctx context.Context) (err error) {
 	if e.haveRules {
 		return nil
 	}
-	list, err := get[struct{ Groups []struct{ Rules []rule } }](ctx, e.server, "its rules", "rules",
-		url.Values{"type": {"alert"}, "exclude_alerts": {"true"}})
-	if err != nil {
+	if e.rules, err = alertingRules(ctx, e.server); err != nil {
 		return err
 	}
-	for _, group := range list.Groups {
-		for _, r := range group.Rules {
-			if r.Type != "recording" { // some servers ignore the filter
-				e.rules = append(e.rules, r)
-			}
+	itself, err := isPrometheus(ctx, e.server)
+	switch {
+	case err != nil:
+		return err
+	case itself: // it does not add groupLabel
+		for i := range e.rules {
+			e.rules[i].group = ""
 		}
-	}
-	if len(e.rules) == 0 {
-		// Thanos and VictoriaMetrics give an empty list while another program has the rules. Only Prometheus has this field.
-		info, err := get[struct{ LastConfigTime string }](ctx, e.server, "its rules", "status/runtimeinfo", nil)
-		if err != nil {
-			return err
-		}
-		if info.LastConfigTime == "" {
-			return fmt.Errorf("%s %w its rules", Place(e.server), errNoList)
-		}
+	case len(e.rules) == 0: // Thanos and VictoriaMetrics give an empty list while another program has the rules
+		return fmt.Errorf("%s %w its rules", Place(e.server), errNoList)
 	}
 	e.haveRules = true
 	return nil
+}
+
+func alertingRules(ctx context.Context, s model.AlertServer) (rules []rule, err error) {
+	type group struct {
+		Name  string
+		Rules []rule
+	}
+	list, err := get[struct{ Groups []group }](ctx, s, "its rules", "rules",
+		url.Values{"type": {"alert"}, "exclude_alerts": {"true"}})
+	for _, g := range list.Groups {
+		for _, r := range g.Rules {
+			if r.Type != "recording" { // some servers ignore the filter
+				r.group = g.Name
+				rules = append(rules, r)
+			}
+		}
+	}
+	return rules, err
 }
 
 // valuesOf returns the values that a label has in the series of a selector. An old server returns those of all series.

@@ -1,6 +1,7 @@
 package promquery
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -40,6 +41,7 @@ func examineQuietRules(t *testing.T, s model.AlertServer) {
 		`ALERTS{alertstate="firing",severity="page"}`:                   "(their severities: critical, warning)",
 		`ALERTS{severity="critical",env="prod"}`:                        "never",
 		`ALERTS{alertname="Slow",severity="warning"}`:                   "never",
+		`ALERTS{alertgroup="all"}`:                                      "never",
 		`ALERTS{alertname="TheseusStuck"}`:                              "never",
 		`ALERTS{alertstate="fireing"}`:                                  "never",
 		`{__name__="ALERTS",severity="page"}`:                           "never",
@@ -86,6 +88,54 @@ func TestExamine_OtherServers(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 		server.Close()
+	}
+}
+
+// serveData returns a server that has the data for some routes below /api/v1.
+func serveData(t *testing.T, data map[string]string) model.AlertServer {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if text, known := data[strings.TrimPrefix(r.URL.Path, "/api/v1/")]; known {
+			io.WriteString(w, `{"status":"success","data":`+text+"}")
+		} else {
+			http.NotFound(w, r)
+		}
+	}))
+	t.Cleanup(server.Close)
+	return model.AlertServer{URL: server.URL}
+}
+
+const shopRules = `{"groups":[{"name":"shop","rules":[{"type":"alerting","name":"Down","state":"pending"},
+	{"type":"alerting","name":"Slow"},{"type":"alerting","name":"TheseusStuck"},{"type":"recording","name":"load"}]}]}`
+
+func TestExamine_AlertsOfOthers(t *testing.T) {
+	const prometheus, elsewhere = `{"lastConfigTime":"2027-01-01T00:00:00Z"}`, `ALERTS{alertname="Full"}`
+	for name, c := range map[string]struct{ info, flags, config, query, want string }{
+		"alone":        {prometheus, `{"web.enable-remote-write-receiver":"false"}`, "", elsewhere, "never"},
+		"remote write": {prometheus, `{"web.enable-remote-write-receiver":"true"}`, "", elsewhere, "doubt"},
+		"old flag":     {prometheus, `{"enable-feature":"remote-write-receiver"}`, "", elsewhere, "doubt"},
+		"remote read":  {prometheus, "{}", `global: {}\nremote_read:\n- url: x`, elsewhere, "doubt"},
+		"federation":   {prometheus, "{}", `  metrics_path: /federate\n`, elsewhere, "doubt"},
+		"Thanos":       {"{}", "{}", "", elsewhere, "doubt"},
+		"vmalert":      {"{}", "{}", "", `ALERTS{alertgroup="shop"}`, "all is well"},
+	} {
+		s := serveData(t, map[string]string{"rules": shopRules, "status/runtimeinfo": c.info, "status/flags": c.flags,
+			"status/config": `{"yaml":"` + c.config + `"}`, "label/alertgroup/values": "[]"})
+		if got := verdict(Examine(t.Context(), s, c.query)); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestSurvey(t *testing.T) {
+	s := serveData(t, map[string]string{"rules": shopRules, "query": `{"resultType":"vector","result":[{"metric":{}}]}`})
+	for query, want := range map[string]string{
+		`ALERTS`:                   "{{2 true} false [Down]} <nil>",
+		`ALERTS{alertname="Slow"}`: "{{1 true} false []} <nil>",
+		`up == 0`:                  "{{2 true} false [Down]} <nil>",
+	} {
+		if got := fmt.Sprint(Survey(t.Context(), s, query)); got != want {
+			t.Errorf("%s: got %s, want %s", query, got, want)
+		}
 	}
 }
 
