@@ -17,7 +17,6 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {name: Ubuntu 22.04, runner: ubuntu-22.04, machine: DISPOSABLE=1}
           - {name: Ubuntu 24.04, runner: ubuntu-24.04, machine: DISPOSABLE=1}
           - {name: Ubuntu 26.04, runner: ubuntu-26.04, machine: DISPOSABLE=1}
           - {name: AlmaLinux 8, runner: ubuntu-24.04, machine: IMAGE=almalinux/8-init}
