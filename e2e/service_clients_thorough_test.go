@@ -4,12 +4,15 @@ package e2e
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 )
 
 // deafBuild is a build of a recipe's service that starts and listens, and serves no client.
@@ -130,6 +133,24 @@ func TestClients_DeafBuild(t *testing.T) {
 			l.wantVersions("notes", onlyOn(l.host("n2"), "1.1.0", "1.0.0"))
 			l.wantWithheld(b.deb)
 		})
+	}
+}
+
+// MariaDB exempts a temporary table from read_only, but not from sql_safe_updates.
+func TestClients_GaleraWrite(t *testing.T) {
+	l := installOn(bootHosts(t, v100, 1), []string{"mariadb-server"}, nil)
+	l.setUp(`systemctl start mariadb; mariadb -e "create database shop; create user shop identified by 's3cret';
+		grant create temporary tables on shop.* to shop"`)
+	for setting, want := range map[string]string{"sql_safe_updates": "passed", "read_only": "unreached"} {
+		out := l.on(l.Hosts[0], fmt.Sprintf(`mariadb -e 'set global %s = on'
+			%s CLIENT_DATABASE=shop theseus recipe galera clients; mariadb -e 'set global %[1]s = off'`,
+			setting, strings.Join(shopLogin, " ")))
+		var report clientcheck.Report
+		check(t, json.Unmarshal([]byte(out), &report))
+		writes := func(c clientcheck.Check) bool { return c.Step == "a write" && string(c.Result) == want }
+		if !slices.ContainsFunc(report.Checks, writes) {
+			t.Errorf("with %s, the write is not %s: %s", setting, want, out)
+		}
 	}
 }
 

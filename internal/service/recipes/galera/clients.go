@@ -177,11 +177,12 @@ func query(ctx context.Context, network, address string, login driver.Login) err
 }
 
 // writeStatements use a temporary table, which Galera does not replicate, and which ends with the connection.
+// sql_safe_updates refuses a change that does not name a key.
 var writeStatements = []string{
 	"CREATE TEMPORARY TABLE theseus_check (n INT PRIMARY KEY) ENGINE=InnoDB",
 	"INSERT INTO theseus_check VALUES (1)",
-	"UPDATE theseus_check SET n = 2",
-	"DELETE FROM theseus_check",
+	"UPDATE theseus_check SET n = 2 WHERE n = 1",
+	"DELETE FROM theseus_check WHERE n = 2",
 }
 
 // The numbers of MariaDB's errors.
@@ -208,6 +209,9 @@ func tryWrite(in *driver.Instance, address string, login driver.Login) driver.At
 	}
 	return driver.TryLogin(step, address, func(ctx context.Context) error {
 		return asClient("tcp", address, login, func(db *sql.DB) error {
+			if err := checkWritable(ctx, db); err != nil {
+				return err
+			}
 			for _, statement := range writeStatements {
 				_, err := db.ExecContext(ctx, statement)
 				if n := errorNumber(err); n == errDatabaseDenied || n == errTableDenied {
@@ -220,6 +224,18 @@ func tryWrite(in *driver.Instance, address string, login driver.Login) driver.At
 			return nil
 		})
 	})
+}
+
+// checkWritable asks for read_only, from which MariaDB exempts temporary tables.
+func checkWritable(ctx context.Context, db *sql.DB) error {
+	n := node{}
+	if err := n.read(ctx, db, "SHOW GLOBAL VARIABLES LIKE 'read_only'"); err != nil {
+		return err
+	}
+	if mode := n["read_only"]; mode != "OFF" {
+		return driver.Unreached(fmt.Errorf("the node has read_only = %s, so it refuses the writes of clients", mode))
+	}
+	return nil
 }
 
 // isFull recognizes the limits of a server and of an account.

@@ -15,11 +15,12 @@ import (
 const mayWriteQuery = `select pg_catalog.pg_is_in_recovery(), pg_catalog.has_database_privilege(current_database(), 'temporary')`
 
 // writeStatements leave no object and no row behind. They wait for no synchronous standby, since nothing is committed.
+// The extension safeupdate refuses a change without a condition.
 const writeStatements = `begin;
 	create temporary table theseus_check (n int primary key);
 	insert into pg_temp.theseus_check values (1);
-	update pg_temp.theseus_check set n = 2;
-	delete from pg_temp.theseus_check;
+	update pg_temp.theseus_check set n = 2 where n = 1;
+	delete from pg_temp.theseus_check where n = 2;
 	rollback`
 
 // outsideCauses are the classes of SQLSTATE that a person or the load may cause: a read-only setting, a conflict, a lost right, a lack
