@@ -38,6 +38,27 @@ func (l hostLab) awaitCalls(keys ...string) []model.OperatorCall {
 
 const wipeMember = "systemctl stop theseusd; find /var/lib/theseus -mindepth 1 -delete\n"
 
+func TestHosts_WithheldFromUnattendedUpgrades(t *testing.T) {
+	t.Parallel()
+	needs.Root(t)
+	l := bootRoot(t, must[string](t)(builder.StockRoot(testContext(t))), 1).withMembers(v100)
+	h := l.Hosts[0]
+	l.on(h, "V=1\n"+offerIdler+installIdler+"theseus host enable\nV=2\n"+offerIdler)
+	const pins = "/etc/apt/preferences.d/00-theseus-withheld"
+	l.theseus(0, "host withhold idler=2 --reason crashes")
+	l.awaitOn(h, "test -e "+pins)
+	l.on(h, "unattended-upgrade; dpkg -s idler | grep 'Version: 1'")
+	l.awaitHosts(func(all []model.Host) bool {
+		return len(all[0].Packages) == 1 && all[0].Packages[0].LeftOut == "withheld"
+	})
+
+	l.on(h, "V=3\n"+offerIdler+"unattended-upgrade; dpkg -s idler | grep 'Version: 3'")
+	l.theseus(0, "host withhold idler --reason slow")
+	l.awaitOn(h, "grep -F 'version /./' "+pins)
+	l.on(h, "V=4\n"+offerIdler+"unattended-upgrade; apt-get install -y idler; dpkg -s idler | grep 'Version: 3'")
+	l.on(h, "theseus host disable; unattended-upgrade; dpkg -s idler | grep 'Version: 4'")
+}
+
 func TestHosts_SetUpLasts(t *testing.T) {
 	t.Parallel()
 	needs.Root(t)
