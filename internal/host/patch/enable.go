@@ -101,7 +101,8 @@ func SetUndo(root string, on bool) error {
 
 // UndoNote tells the operator whether the enabled host below root can undo a patch.
 func UndoNote(root string) (string, error) {
-	const on = "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
+	const on = "undo is on: from the next patch on, the host keeps the old versions, " +
+		"and reinstalls them if its turn fails"
 	switch c, err := OpenLocal(host.Config{Root: root}).hostConfig(); {
 	case err != nil:
 		return "", err

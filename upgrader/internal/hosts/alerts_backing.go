@@ -59,8 +59,8 @@ func (s *Service) checkBacking(ctx context.Context, p ledger.Picture, server mod
 	case !now.Alone:
 		if loss := known.Loss(now.Backing, endsHold); loss != "" {
 			s.silences.note(source.Name)
-			return known, fmt.Errorf("%s %s, so it may have lost a Prometheus: repair that, or if the change is intended, "+
-				"remove the source and set it again", promquery.Place(server), loss)
+			return known, fmt.Errorf("%s %s, so it may have lost a Prometheus: repair that, "+
+				"or if the change is intended, remove the source and set it again", promquery.Place(server), loss)
 		}
 	}
 	if err := s.doubtUnsettled(source, missing, now.Unsettled); err != nil {

@@ -71,7 +71,7 @@ give --undo=false. A host that is enabled already keeps its setting, unless you 
 		"public key, or file with one, that may sign a package of debs or of the root helper (repeatable; replaces the earlier ones)")
 	c.Flags().BoolVar(&takeOver, "take-over", false, "turn unattended-upgrades or dnf-automatic off, until 'theseus host disable'")
 	c.Flags().BoolVar(&undo, "undo", false,
-		"keep the old versions, and take a failed turn back (the default for a newly enabled host); --undo=false ends that")
+		"keep the old versions, and take a failed turn back, as a newly enabled host does; --undo=false ends that")
 	c.Flags().StringVar(&root, "root", "", services.RootUsage)
 	return cli.Offline(c)
 }

@@ -61,8 +61,8 @@ func (c config) route(front section) []section {
 	passed := []section{front}
 	for i := 0; i < len(passed); i++ {
 		for _, next := range c.sections {
-			known := slices.ContainsFunc(passed, func(s section) bool { return s.kind == next.kind && s.name == next.name })
-			if !known && passed[i].leadsTo(next) {
+			isNext := func(s section) bool { return s.kind == next.kind && s.name == next.name }
+			if !slices.ContainsFunc(passed, isNext) && passed[i].leadsTo(next) {
 				passed = append(passed, next)
 			}
 		}

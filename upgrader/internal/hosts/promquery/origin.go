@@ -29,7 +29,8 @@ func standsAlone(ctx context.Context, s model.AlertServer) (bool, error) {
 	if err := exceptNoList(err); err != nil {
 		return false, err
 	}
-	if flags["web.enable-remote-write-receiver"] == "true" || strings.Contains(flags["enable-feature"], "remote-write-receiver") {
+	asFeature := strings.Contains(flags["enable-feature"], "remote-write-receiver") // the flag of older releases
+	if asFeature || flags["web.enable-remote-write-receiver"] == "true" {
 		return false, nil
 	}
 	config, err := get[struct{ YAML string }](ctx, s, "its configuration", "status/config", nil)
