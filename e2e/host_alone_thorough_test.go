@@ -270,7 +270,7 @@ func TestStock_GoodUpdatesPassBadOne(t *testing.T) {
 				l.theseus(0, "run list")
 			}
 			l.wantWithheld(c.bad)
-			l.on(l.Hosts[1], "apt-get update -qq; apt-get --simulate dist-upgrade | grep '^1 upgraded, 0 newly installed'")
+			l.on(l.Hosts[1], "apt-get update -qq; apt-get -o Dir::Etc::preferencesparts=/dev/null --simulate dist-upgrade | grep '^1 upgraded, 0 newly installed'")
 		})
 	}
 }
