@@ -23,8 +23,14 @@ func SetBars(bars []pkgmgr.Bar) error {
 		return durable.Remove(BarFile)
 	}
 	text := "# Written by Theseus for `theseus host withhold`. `theseus host allow` removes an entry.\n\n"
+	anyArch := func(names []string) string { return strings.Join(names, ":any ") + ":any" }
 	for _, bar := range bars {
-		text += refusingPin(strings.Join(bar.Packages, ":any ")+":any", "version /"+bar.Versions+"/")
+		if len(bar.Present) > 0 { // `apt-get install` fails for an installed package that has no candidate
+			text += "Package: " + anyArch(bar.Present) + "\nPin: release a=now\nPin-Priority: 100\n\n"
+		}
+	}
+	for _, bar := range bars {
+		text += refusingPin(anyArch(bar.Packages), "version /"+bar.Versions+"/")
 	}
 	return pkgmgr.WriteIfChanged(BarFile, text)
 }

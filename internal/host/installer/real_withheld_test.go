@@ -75,7 +75,7 @@ func TestRealDnf_Withheld(t *testing.T) {
 // bar withholds a version of lib from other updaters. Theseus must still see its update, and be able to install it.
 func (h *realHost) bar(version, upgrade string, setBars func([]pkgmgr.Bar) error) {
 	list := []model.PackageVersion{{Package: "lib", Version: version}}
-	h.Check(setBars(pkgmgr.BarsOf(list, h.patch.Manager.Builds(h.Context()).Sources())))
+	h.Check(setBars(pkgmgr.BarsOf(list, h.patch.Manager.Builds(h.Context()))))
 	h.sh(upgrade)
 	if version == "1.5" {
 		h.Says(fmt.Sprint(h.installed()), "app:2...db:2...lib:2")
@@ -92,7 +92,7 @@ func TestRealApt_BarsOtherUpdaters(t *testing.T) {
 	cases := map[string]string{"one version": "1:2", "all versions": "", "earlier version": "1.5"}
 	onRealHosts(t, apt.Manager{}, cases, func(h *realHost, version string) {
 		h.debian(withheldBuilds("Depends: lib (>= 2)"))
-		h.bar(version, "apt-get update; apt-get --yes upgrade", apt.SetBars)
+		h.bar(version, "apt-get update; apt-get --yes upgrade; apt-get --yes install lib", apt.SetBars)
 		h.Check(apt.SetBars(nil))
 		h.sh("test ! -e " + apt.BarFile)
 	})

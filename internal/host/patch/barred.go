@@ -50,14 +50,14 @@ func writeBars(ctx context.Context, m pkgmgr.Manager) error {
 	if len(list) == 0 {
 		return removeBars()
 	}
-	sources := m.Builds(ctx).Sources()
-	if len(sources) == 0 {
+	builds := m.Builds(ctx)
+	if len(builds) == 0 {
 		return errors.New("the package database cannot be read: repair it")
 	}
 	if m == (dnf.Manager{}) {
-		return dnf.SetBars(pkgmgr.BarsOf(list, sources))
+		return dnf.SetBars(pkgmgr.BarsOf(list, builds))
 	}
-	return apt.SetBars(pkgmgr.BarsOf(list, sources))
+	return apt.SetBars(pkgmgr.BarsOf(list, builds))
 }
 
 func removeBars() error {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/tree"
@@ -21,10 +22,12 @@ const OwnCall = "THESEUS_SEES_WITHHELD=1"
 type Bar struct {
 	Packages []string `json:"packages"` // binaries
 	Versions string   `json:"versions"` // a regular expression that both apt and Python read
+	Present  []string `json:"-"`        // those of Packages that have such a version installed
 }
 
-// BarsOf returns a Bar for each entry of a list. sources has the source of each installed package.
-func BarsOf(list []model.PackageVersion, sources map[string]string) (bars []Bar) {
+// BarsOf returns a Bar for each entry of a list. builds are those of the installed packages.
+func BarsOf(list []model.PackageVersion, builds update.Builds) (bars []Bar) {
+	sources := builds.Sources()
 	installed := slices.Sorted(maps.Keys(sources))
 	for _, entry := range list {
 		var changes []model.PackageChange
@@ -32,10 +35,17 @@ func BarsOf(list []model.PackageVersion, sources map[string]string) (bars []Bar)
 			changes = append(changes, model.PackageChange{Name: name, To: entry.Version})
 		}
 		names := update.Withheld(changes, []model.PackageVersion{entry}, sources)
-		if !slices.Contains(names, entry.Package) { // an update may bring it
-			names = append(names, entry.Package)
+		bar := Bar{Packages: names, Versions: versionPattern(entry.Version)}
+		unbuilt := model.PackageVersion{Version: update.WithoutRebuild(entry.Version)} // builds has the source's version
+		for _, name := range names {
+			if withheld.Covers(unbuilt, builds[name].Version) {
+				bar.Present = append(bar.Present, name)
+			}
 		}
-		bars = append(bars, Bar{Packages: names, Versions: versionPattern(entry.Version)})
+		if !slices.Contains(names, entry.Package) { // an update may bring it
+			bar.Packages = append(bar.Packages, entry.Package)
+		}
+		bars = append(bars, bar)
 	}
 	return bars
 }
