@@ -25,7 +25,7 @@ func checkWithholdBadUpdate(t *testing.T, l hostLab) {
 	wantWords(t, unwrapped(l.theseus(0, "run show --follow")), "1 update left out", "withheld")
 	l.wantVersions("kv", everywhere("1.0.0"))
 	l.wantVersions("notes", everywhere("1.1.0"))
-	wantWords(t, unwrapped(l.theseus(6, patchNow+" --only kv")), "--only asks for the update of kv, which is withheld")
+	wantWords(t, unwrapped(l.theseus(1, patchNow+" --only kv")), "--only asks for the update of kv, which is withheld")
 	l.awaitHosts(func(all []model.Host) bool {
 		return len(all[0].Packages) == 1 && all[0].Packages[0].LeftOut == "withheld"
 	})
