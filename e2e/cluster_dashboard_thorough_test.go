@@ -24,6 +24,7 @@ func TestDashboard_FailedBuild(t *testing.T) {
 	check(t, p.Await("and was reverted there"))
 	check(t, p.Click("Now"))
 	check(t, p.Await("theseusd died 3 times in this attempt"))
+	shows(t, p, "panic: this build was made with FAULT=panic", "theseus logs")
 	check(t, p.Await("reverted"))
 	checkAccessible(t, p)
 	check(t, p.Click("Unstage 1.1.0"))

@@ -25,6 +25,19 @@ func persisted(t *testing.T, dir, version string) (*Tail, func()) {
 	return tail, flush
 }
 
+func TestLastPanic(t *testing.T) {
+	const line, crash = `{"time":"2027-01-01T00:00:00Z"}` + "\n", "panic: boom\n\ngoroutine 1\n"
+	for text, want := range map[string]string{line + crash: "panic: boom", crash + line: "", line: ""} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, fileName), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := LastPanic(dir); got != want {
+			t.Errorf("%q: got %q", text, got)
+		}
+	}
+}
+
 func TestRecent_AcrossRestarts(t *testing.T) {
 	dir := t.TempDir()
 	old, flush := persisted(t, dir, "1.1.0")

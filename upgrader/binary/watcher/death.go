@@ -8,6 +8,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/member/logtail"
+	"github.com/theseusd/theseus/internal/text/scrub"
+	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
@@ -53,9 +56,21 @@ func (w *watcher) afterDeath(ctx context.Context, other *process, how string) (*
 		return other, nil
 	}
 	if w.deaths >= maxDeaths {
-		return w.revertAndStart(ctx, fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", w.deaths, how))
+		return w.revertAndStart(ctx, describeDeaths(w.attempt, w.deaths, how))
 	}
 	return w.resume(ctx)
+}
+
+// panicLimit is how much of a panic's message a reason quotes, in characters.
+const panicLimit = 200
+
+// describeDeaths returns the reason for a revert after too many deaths. It quotes the panic of the last one, if it had one.
+func describeDeaths(a attempt.Attempt, deaths int, how string) string {
+	reason := fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", deaths, how)
+	if line := logtail.LastPanic(a.DataDir); line != "" {
+		reason += fmt.Sprintf(" after %.*q (`theseus logs --level error` has the stack)", panicLimit, scrub.Output(line))
+	}
+	return reason
 }
 
 // countDeathInMemory handles a death that cannot be written to disk: it is counted in memory.

@@ -97,7 +97,7 @@ func (h *healer) decide(a attempt.Attempt) error {
 	if err := checkExecutable(h.path); err != nil {
 		reason = fmt.Sprintf("it cannot be executed: %v", err)
 	} else if v.Deaths >= maxDeaths {
-		reason = fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", v.Deaths, v.Reason)
+		reason = describeDeaths(a, v.Deaths, v.Reason)
 	}
 	if reason == "" {
 		return nil
