@@ -103,7 +103,7 @@ func TestOpenAPI_MatchesRouteInputs(t *testing.T) {
 		for _, p := range d.Parameters {
 			if of := strings.TrimPrefix(p.Ref, "#/components/parameters/"); of == "fields" {
 				fields = true
-			} else if of != "" && of != "name" && of != "run" && of != "upgrade" { // "name" and "run" are in the path, and "upgrade" in a header
+			} else if !slices.Contains([]string{"", "name", "run", "upgrade", "confirm"}, of) { // these are in the path or a header
 				named = append(named, of)
 			} else if p.In == "query" {
 				named = append(named, p.Name)

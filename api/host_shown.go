@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // This file adds the words for people to the lists of updates, so that the dashboard says the same as the CLI.
@@ -54,7 +55,8 @@ func showApproval(list model.ApprovalList) shownApproval {
 
 type shownWithheld struct {
 	model.Withheld
-	Shown string `json:"shown"`
+	Shown   string `json:"shown"`
+	Confirm string `json:"confirm"`
 }
 
 func showWithheld(entries []model.Withheld) []shownWithheld {
@@ -64,7 +66,7 @@ func showWithheld(entries []model.Withheld) []shownWithheld {
 		if !entry.ByHand() {
 			shown = runview.CauseOf(entry.Reason)
 		}
-		all = append(all, shownWithheld{entry, shown})
+		all = append(all, shownWithheld{entry, shown, fsm.WithheldState(entry.String(), entries).String()})
 	}
 	return all
 }

@@ -217,7 +217,7 @@ func (a *hostRoutes) exit(_ http.Header, r *http.Request) (int, any, error) {
 
 func (a *hostRoutes) schedules(http.Header, *http.Request) (int, any, error) {
 	all, err := a.estate.Schedules()
-	return http.StatusOK, append([]model.PatchScheduleStatus{}, all...), err
+	return http.StatusOK, showSchedules(all), err
 }
 
 func (a *hostRoutes) schedule(_ http.Header, r *http.Request) (int, any, error) {

@@ -35,6 +35,11 @@ components:
       in: header
       description: the run that the request is for, as the param `id` or `archive` of its status; a write gets 409 if only others are on record
       schema: {type: string, pattern: "^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64})$"}
+    confirm:
+      name: X-Theseus-Confirm
+      in: header
+      description: the state that a person has seen, from the field `confirm` of a read; the write gets 409 in another state
+      schema: {type: string}
     run: {name: id, in: path, required: true, description: the ID of the run, schema: {type: string}}
     limit:
       name: limit
@@ -435,6 +440,11 @@ components:
         size: {type: integer}
         sha256: {type: string, description: digest of the file without its last line}
         reason: {type: string}
+    Confirm: {type: string, description: "in a list or a dry run, the value of X-Theseus-Confirm that binds a write to this state"}
+    ConfirmSet:
+      type: object
+      description: values of X-Theseus-Confirm by KIND/NAME, such as unstage/ID
+      additionalProperties: {type: string}
     BackupSchedule:
       type: object
       description: Exactly one of every and at is needed.
@@ -520,6 +530,7 @@ components:
       type: object
       required: [keep, by, since, next]
       properties:
+        confirm: {$ref: "#/components/schemas/Confirm"}
         every: {type: string}
         at: {type: string}
         keep: {type: integer}
@@ -541,6 +552,7 @@ components:
       type: object
       required: [backup, profiles, restored]
       properties:
+        confirm: {$ref: "#/components/schemas/Confirm"}
         backup: {type: object, description: "the header of the backup, as in Restored", additionalProperties: true}
         profiles:
           type: array
@@ -972,6 +984,7 @@ components:
       type: object
       required: [package, reason, by, at]
       properties:
+        confirm: {$ref: "#/components/schemas/Confirm"}
         package: {type: string}
         version: {type: string, description: absent for all versions}
         source: {type: string, description: the other binaries of this source package are withheld too}
@@ -1023,6 +1036,7 @@ components:
       type: object
       required: [name, from, until, by, state, hosts]
       properties:
+        confirm: {$ref: "#/components/schemas/Confirm"}
         warnings: {$ref: "#/components/schemas/LostGuards"}
         name: {type: string}
         from: {type: string, format: date-time}
@@ -1205,6 +1219,7 @@ components:
               run: {type: string, description: the id of the run that showed the list}
               by: {type: string}
               at: {type: string, format: date-time}
+        unconfirmed: {type: array, items: {type: string}, description: packages that are left out because their updates came after the confirmed plan}
         not-admitted: {type: array, items: {$ref: "#/components/schemas/JudgedUpdate"}, description: planned updates that the host was not allowed to install at its turn}
         left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
@@ -1232,6 +1247,7 @@ components:
       type: object
       required: [ok, findings, hosts]
       properties:
+        confirm: {$ref: "#/components/schemas/Confirm"}
         ok: {type: boolean, description: no finding refuses a start}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
         hosts:
@@ -1309,6 +1325,7 @@ components:
         - type: object
           required: [by, since]
           properties:
+            confirm: {$ref: "#/components/schemas/Confirm"}
             warnings: {$ref: "#/components/schemas/LostGuards"}
             by: {type: string}
             since: {type: string, format: date-time}
@@ -1541,6 +1558,8 @@ components:
                 passed: {type: string, format: date-time}
                 next: {type: boolean, description: the next turn passes it}
             undo-warning: {type: string, description: "the writes that a rollback may drop, after an offline migration"}
+            rollback-warning: {type: string, description: set while a rollback would leave migrated data to the previous version}
+            confirm: {$ref: "#/components/schemas/ConfirmSet"}
             unstage-warning: {type: string, description: what becomes of an outage if its upgrade is unstaged}
             undo-risks:
               type: array
@@ -1810,6 +1829,7 @@ paths:
     put:
       operationId: putUser
       summary: Give a user another role. 409 for the last admin with a password.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody: {$ref: "#/components/requestBodies/user"}
       responses:
         "200": {$ref: "#/components/responses/user"}
@@ -1824,6 +1844,7 @@ paths:
     delete:
       operationId: deleteUser
       summary: Delete a user, with the user's tokens. 409 for the last admin with a password.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       responses:
         "200": {$ref: "#/components/responses/user"}
         default: {$ref: "#/components/responses/error"}
@@ -2096,7 +2117,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: unstageUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/confirm"}]
       summary: Delete the upgrade; 202 if the current step must end first. A finished upgrade is completed first.
       responses:
         "200":
@@ -2112,7 +2133,7 @@ paths:
   /api/v3/system/upgrade/run:
     post:
       operationId: startUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/confirm"}]
       summary: >-
         Start the staged upgrade, or retry a failed one. If an upgrade is running, nothing new starts, and options that differ from its own are refused with 409.
       requestBody:
@@ -2124,7 +2145,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: cancelUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/confirm"}]
       summary: Cancel a start that was scheduled, or a rollback while it undoes data migrations; 404 when there is none, 409 when the upgrade or the rollback has started already.
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -2540,6 +2561,7 @@ paths:
         - {name: backup, in: query, description: "the name of a stored backup, instead of a body", schema: {type: string}}
         - {name: dry-run, in: query, description: only report what would change, schema: {type: boolean}}
         - {name: force, in: query, description: accept a backup whose migration state differs from the cluster's, schema: {type: boolean}}
+        - {$ref: "#/components/parameters/confirm"}
       requestBody:
         description: The file itself, or a form (multipart/form-data) with the file as its only field.
         content:
@@ -2571,6 +2593,7 @@ paths:
     put:
       operationId: setBackupSchedule
       summary: Set or replace the backup schedule. The first backup is made at once. 422 for an invalid schedule, 409 below protocol level 7.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody:
         required: true
         content:
@@ -2584,6 +2607,7 @@ paths:
     delete:
       operationId: deleteBackupSchedule
       summary: Remove the backup schedule. Its backups stay. 404 if there is none.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
@@ -2696,7 +2720,7 @@ paths:
   /api/v3/system/upgrade/complete:
     post:
       operationId: completeUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/confirm"}]
       summary: Complete the upgrade and raise the cluster version, even if excluded members have not been upgraded yet.
       requestBody:
         content:
@@ -2715,7 +2739,7 @@ paths:
   /api/v3/system/upgrade/pause:
     post:
       operationId: pauseUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/confirm"}]
       summary: Pause the upgrade after the current step; members that are already upgraded stay upgraded.
       responses:
         "202": {$ref: "#/components/responses/profile"}
@@ -2723,7 +2747,7 @@ paths:
   /api/v3/system/upgrade/resume:
     post:
       operationId: resumeUpgrade
-      parameters: [{$ref: "#/components/parameters/upgrade"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/confirm"}]
       summary: "Resume an upgrade that was paused or held."
       responses:
         "202": {$ref: "#/components/responses/profile"}
@@ -2740,6 +2764,7 @@ paths:
             drop the writes since the backup. With `backup`, it runs even without a copy of the data. With `data`, no undo
             runs, because the data was restored by hand.
           schema: {type: string, pattern: "^(writes|backup|data)(,(writes|backup|data))*$"}
+        - {$ref: "#/components/parameters/confirm"}
       summary: Roll back all members to the previous version. Possible until the upgrade is completed.
       responses:
         "202": {$ref: "#/components/responses/profile"}
@@ -2979,7 +3004,7 @@ paths:
     post:
       operationId: pauseRun
       summary: Pause a run after its current turns.
-      parameters: [{$ref: "#/components/parameters/run"}]
+      parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/confirm"}]
       responses:
         "202": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
@@ -2987,7 +3012,7 @@ paths:
     post:
       operationId: resumeRun
       summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working run takes only `network`, `losses`, `undo`, `alerts` or `blackout` in `ignore`.
-      parameters: [{$ref: "#/components/parameters/run"}]
+      parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/confirm"}]
       requestBody:
         content:
           application/json:
@@ -3038,7 +3063,7 @@ paths:
     post:
       operationId: stopRun
       summary: End a run; 202 if its current turns must end first. 409 for an upgrade that only awaits its completion.
-      parameters: [{$ref: "#/components/parameters/run"}]
+      parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/confirm"}]
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/done"}
@@ -3143,6 +3168,7 @@ paths:
                 type: object
                 required: [summary, next, calls]
                 properties:
+                  confirm: {$ref: "#/components/schemas/ConfirmSet"}
                   current: {type: array, items: {type: string}}
                   behind: {type: array, items: {type: string}, description: "they lack updates, a restart or a reboot"}
                   unknown: {type: array, items: {type: string}}
@@ -3198,7 +3224,7 @@ paths:
     put:
       operationId: setBlackout
       summary: Add or replace a blackout. Needs protocol level 11.
-      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}, {$ref: "#/components/parameters/confirm"}]
       requestBody:
         required: true
         content:
@@ -3223,7 +3249,7 @@ paths:
     delete:
       operationId: removeBlackout
       summary: End or cancel a blackout.
-      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}, {$ref: "#/components/parameters/confirm"}]
       responses:
         "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
@@ -3340,6 +3366,7 @@ paths:
         - {name: package, in: query, schema: {type: string}, description: required without run}
         - {name: run, in: query, schema: {type: string}, description: "the id of a run, whose suspects are all allowed"}
         - {name: version, in: query, schema: {type: string}, description: "without it, all entries of the package"}
+        - {$ref: "#/components/parameters/confirm"}
       responses:
         "200": {$ref: "#/components/responses/guarded"}
         default: {$ref: "#/components/responses/error"}
@@ -3418,6 +3445,7 @@ paths:
         - {name: offline, in: query, description: "true installs the debs of the staged package, and uses no repository", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/upgrade"}
         - {$ref: "#/components/parameters/dry-run"}
+        - {$ref: "#/components/parameters/confirm"}
       requestBody:
         content:
           application/json:
@@ -3441,6 +3469,7 @@ paths:
         - {name: no-reboot, in: query, description: as for a patch, schema: {type: boolean, default: false}}
         - {name: restart-others, in: query, description: as for a patch, schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/dry-run"}
+        - {$ref: "#/components/parameters/confirm"}
       requestBody:
         content:
           application/json:
@@ -3461,6 +3490,7 @@ paths:
           schema: {type: array, items: {type: string}}
         - {name: if-needed, in: query, description: true reboots only the hosts that are known to need it, schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/dry-run"}
+        - {$ref: "#/components/parameters/confirm"}
       requestBody:
         content:
           application/json:
@@ -3482,6 +3512,7 @@ paths:
     put:
       operationId: setPatchSchedule
       summary: Set or replace the patch schedule. If its window is open, a patch starts at once.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody:
         required: true
         content:
@@ -3491,7 +3522,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: deletePatchSchedule
-      parameters: [{name: name, in: query, description: "its name, which must exist; default: the one without", schema: {type: string}}]
+      parameters: [{name: name, in: query, description: "its name, which must exist; default: the one without", schema: {type: string}}, {$ref: "#/components/parameters/confirm"}]
       summary: Remove the patch schedule, if there is one. A patch that it has started continues.
       responses:
         "200": {$ref: "#/components/responses/guarded"}
@@ -3521,6 +3552,7 @@ paths:
       summary: Ask a host to end its maintenance, if it has one. The maintenance lasts until the host is healthy.
       parameters:
         - {name: withdraw, in: query, schema: {type: string}, description: "delete only the maintenance with this ID, and only while its Step is entering; otherwise 409"}
+        - {$ref: "#/components/parameters/confirm"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
@@ -3529,6 +3561,7 @@ paths:
     post:
       operationId: giveUpHost
       summary: End a host's turn or maintenance without waiting for the host. A turn fails its run. 409 if it has neither.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
@@ -3653,6 +3686,7 @@ paths:
     put:
       operationId: putNotificationReceiver
       summary: Add or change a notification receiver.
+      parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody:
         required: true
         content:

@@ -54,6 +54,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 		err = model.Problemf(model.TooLarge, "the profile is larger than a follower can forward: nothing was restored; send the request to the leader, shown by `theseus system ha leader`")
 	}
 	plan.Restored = true
+	plan.Confirm = ""
 	return http.StatusOK, plan, err
 }
 

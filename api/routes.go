@@ -74,7 +74,7 @@ func (a *API) alwaysReadable(needed access.Role, h rest.Handler) rest.Endpoint {
 }
 
 func (a *API) write(needed access.Role, h rest.Handler) rest.Endpoint {
-	return a.known(needed, a.gate.unlessStopped(a.gate.indexed(h)))
+	return a.known(needed, a.gate.unlessStopped(a.gate.indexed(a.gate.confirmed(h))))
 }
 
 // patch returns a write endpoint whose result depends on the current records.

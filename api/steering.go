@@ -67,7 +67,7 @@ func readNamed[T any](r *http.Request, body *T, name *string) error {
 
 func (s *steeringRoutes) blackouts(http.Header, *http.Request) (int, any, error) {
 	all, err := s.Blackouts(time.Now())
-	return http.StatusOK, all, err
+	return http.StatusOK, showBlackouts(all), err
 }
 
 func (s *steeringRoutes) setBlackout(_ http.Header, r *http.Request) (int, any, error) {

@@ -37,6 +37,7 @@ type Client struct {
 	warn       func(string)            // see WithWarnings
 	upgrade    string                  // see ForUpgrade
 	run        string                  // see ForRun
+	confirmed  string                  // see Confirming
 	lastStaged *atomic.Pointer[string] // the package staged last, which Start applies to; cleared once it is started or unstaged
 }
 

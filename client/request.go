@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
@@ -144,6 +145,11 @@ func decode(path string, body []byte, into any) error {
 
 // do sends r to the first member that answers, and reads the whole response.
 func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
+	if c.confirmed != "" && r.method != http.MethodGet {
+		header := http.Header{confirm.Header: {c.confirmed}}
+		maps.Copy(header, r.header)
+		r.header = header
+	}
 	err = c.tryMembers(r.method == http.MethodGet, func(member *Client) (err error) {
 		a, err = member.once(ctx, r)
 		return err

@@ -263,6 +263,10 @@ type Upgrade struct {
 	UndoRisks []string `json:"undo-risks,omitempty"`
 	// RollbackCopies are the copies of a service's data that rollbacks have made before their undo, oldest first.
 	RollbackCopies []model.ServiceBackup `json:"rollback-copies,omitempty"`
+	// RollbackWarning is set while a rollback would leave migrated data to the previous version.
+	RollbackWarning string `json:"rollback-warning,omitempty"`
+	// Confirm holds a state for each possible action, by ACTION/ID, such as "unstage/"+ID; see Client.Confirming.
+	Confirm map[string]string `json:"confirm,omitempty"`
 	// UnstageWarning says what becomes of an outage if its upgrade is unstaged.
 	UnstageWarning string `json:"unstage-warning,omitempty"`
 	// Restart marks a rolling restart of the service.

@@ -115,6 +115,8 @@ type HostPlan struct {
 	Hosts    []PlannedHost `json:"hosts"` // in the expected order of their turns; empty after a refusal
 	// Groups limit which hosts may be out together. They are set if Options.Beside is true.
 	Groups []Group `json:"groups,omitempty"`
+	// Confirm binds the start to this plan; see client.Client.Confirming.
+	Confirm string `json:"confirm,omitempty"`
 }
 
 // PlannedHost is one host of a HostPlan.
@@ -232,6 +234,8 @@ type HostWork struct {
 	After  Boot      `json:"after,omitzero"` // set when the host's turn has reached probation, or has failed
 	// Withheld names the packages in LeftOut that are withheld.
 	Withheld []string `json:"withheld,omitempty" level:"10"`
+	// Unconfirmed names the packages in LeftOut whose updates have come after the plan was confirmed.
+	Unconfirmed []string `json:"unconfirmed,omitempty" level:"13"`
 	// Blame holds the suspects of a failed turn or bake. If it is nil, all of Packages are.
 	Blame *Blame `json:"blame,omitempty" level:"10"`
 	// Earlier holds the updates from earlier runs that are suspects too if Blame is nil.

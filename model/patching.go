@@ -19,6 +19,9 @@ type Patching struct {
 	Waits   []PatchWait    `json:"waits,omitempty"`   // those that need nobody, or not yet
 
 	Windows []PatchWindow `json:"windows,omitempty"` // of the next six weeks, and at most eight for each schedule
+
+	// Confirm holds the states that bind the remedies of Calls, by KIND/NAME; see client.Client.Confirming.
+	Confirm map[string]string `json:"confirm,omitempty"`
 }
 
 // InUse reports whether a host is enabled, or a person is needed.

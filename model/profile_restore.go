@@ -8,6 +8,8 @@ type ProfileRestore struct {
 	// If it is set, the restore must be forced.
 	Mismatch string `json:"mismatch,omitempty"`
 	Restored bool   `json:"restored"` // false after a dry run
+	// Confirm binds the restore to the profiles that a dry run has compared; see client.Client.Confirming.
+	Confirm string `json:"confirm,omitempty"`
 }
 
 // RestoredProfile describes what a restore changes in one profile. It holds no values, which may

@@ -29,6 +29,9 @@ type Archive struct {
 	Restart bool `json:"restart,omitempty" level:"7"`
 	// Hosts marks a patch or a reboot of the hosts, which has no version. Only an offline patch has a package.
 	Hosts *HostRun `json:"hosts,omitempty" level:"8"`
+
+	// Confirmed is set in a patch that a person has started from its plan.
+	Confirmed *ConfirmedUpdates `json:"confirmed,omitempty" level:"13"`
 }
 
 // RunsOn reports whether m reports both the package's image for its platform and the package's

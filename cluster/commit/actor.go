@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -37,13 +38,29 @@ func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) 
 	return err
 }
 
-// withActor attributes a command to ctx's actor.
+// withActor attributes a command to ctx's actor, and binds it to the state that the actor has confirmed.
 func (c *Client) withActor(ctx context.Context, command fsm.Command) (fsm.Command, error) {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
 		return command, err
 	}
-	return command.GivenBy(a, level), nil
+	command = command.GivenBy(a, level)
+	if shown, bound := confirm.Pending(ctx); bound {
+		command = command.BoundTo(shown, level)
+	}
+	return command, nil
+}
+
+// settle acts on the answer to a user's command, if the request is bound to a confirmed state.
+func settle(ctx context.Context, a fsm.Answer) error {
+	shown, bound := confirm.Pending(ctx)
+	if bound && errors.Is(a.Err(), fsm.ErrChanged) {
+		return shown.Changed()
+	}
+	if a.Err() == nil {
+		confirm.Release(ctx)
+	}
+	return nil
 }
 
 // audited returns the actor in ctx and the protocol level, which determines the audit format. The boolean is

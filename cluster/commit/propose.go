@@ -36,10 +36,11 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 			return fsm.Answer{}, model.Problemf(model.Unavailable, "%s: %s", what, why)
 		}
 	}
-	if command, err = c.withActor(ctx, command); err != nil {
+	given, err := c.withActor(ctx, command)
+	if err != nil {
 		return fsm.Answer{}, err
 	}
-	a, committed, err := c.append(ctx, proposal{what: what, data: encoded(command)})
+	a, committed, err := c.append(ctx, proposal{what: what, data: encoded(given)})
 	if err != nil {
 		return fsm.Answer{}, err
 	}
@@ -48,6 +49,9 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 			return a, consensus.Stopped(fault)
 		}
 		return a, model.Problemf(model.Unavailable, "%s: the command is committed, but this member did not apply it in time: %w", what, err)
+	}
+	if given.Op != command.Op { // it is a user's command, and not only a step towards one
+		return a, settle(ctx, a)
 	}
 	return a, nil
 }

@@ -5,27 +5,33 @@ import (
 	"testing"
 )
 
-func TestUpgrade_ReplacedDuringPrompt(t *testing.T) {
-	r := guided(t, isStaged, `RECHECK 200 {"Params":{"status":"staged","to-version":"1.2.0","archive":"sha256:ef"}}`)
-	k := startSession(t, r, []string{"THESEUS_KEY=admin:secret"}, "system", "upgrade", "--staged")
-	k.expect("from 1.0.0 to 1.1.0 now?")
-	k.typed("yes\n")
-	if code := k.waitExit(); code != 6 || k.started(r) || !strings.Contains(k.all, "now has 1.2.0") {
-		t.Errorf("exit code %d, requests:\n%s\n%s", code, r.requests(), k.all)
+func TestQuestions_SendShownState(t *testing.T) {
+	status := func(params string) string {
+		return `GET /system/upgrade/status?consistent=true 200 {"Params":{"id":"u","service":"kv","status":"finished",` + params + `}}`
 	}
-}
+	const refusal = ` 409 {"Messages":["it has changed since it was shown"],"Code":409}`
+	for name, c := range map[string]struct {
+		args, question, request string
+		answers                 []string
+	}{
+		"unstage": {"system upgrade unstage", "permanent?", "DELETE /system/upgrade/stage",
+			[]string{status(`"confirm":{"unstage/u":"seen"}`)}},
+		"rollback": {"system upgrade rollback", "warning: the data stays\r\nRoll kv back now?", "POST /system/upgrade/rollback",
+			[]string{status(`"rollback-warning":"the data stays","confirm":{"rollback/u":"seen"}`)}},
+		"reboot": {"host reboot", "Start the reboot?", "POST /hosts/reboot",
+			[]string{`POST /hosts/reboot?dry-run=true 200 {"ok":true,"hosts":[{"name":"n1","reboot":true}],"confirm":"seen"}`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := record(t, append(c.answers, c.request+refusal)...)
 
-func TestUnstage_AsksDuringSoak(t *testing.T) {
-	for answer, code := range map[string]int{"yes": 0, "": 1} {
-		r := record(t, `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"finished","from-version":"1.0.0","to-version":"1.1.0"}}`,
-			`DELETE /system/upgrade/stage 200 {"completed":"1.1.0"}`)
-		k := startSession(t, r, []string{"THESEUS_KEY=admin:secret"}, "system", "upgrade", "unstage")
-		k.expect("upgrade complete")
-		k.expect("upgrade rollback")
-		k.expect("Make 1.1.0 permanent?")
-		k.typed(answer + "\n")
-		if got := k.waitExit(); got != code || strings.Contains(r.requests(), "DELETE") != (code == 0) {
-			t.Errorf("answer %q: exit code %d, requests:\n%s", answer, got, r.requests())
-		}
+			shown, err := typeOnTerminal(t, r, "yes\n", nil, strings.Fields(c.args)...)
+
+			if err == nil || !strings.Contains(shown, c.question) || !strings.Contains(shown, "since it was shown") {
+				t.Errorf("it ended with %v after\n%s", err, shown)
+			}
+			if !strings.Contains(r.requests(), c.request+" Bearer:x confirming:seen") {
+				t.Errorf("the request lacks the state:\n%s", r.requests())
+			}
+		})
 	}
 }

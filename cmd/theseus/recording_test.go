@@ -59,7 +59,11 @@ func (r *recording) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if req.Header.Get("Cache-Control") == "no-cache" {
 		key = "RECHECK"
 	}
-	line := r.next(key, fmt.Sprintf("%s %s %s", key, login(req), digest(body)))
+	who := login(req)
+	if shown := req.Header.Get("X-Theseus-Confirm"); shown != "" {
+		who += " confirming:" + shown
+	}
+	line := r.next(key, fmt.Sprintf("%s %s %s", key, who, digest(body)))
 	if key == "RECHECK" && line == "" {
 		line = `404 {"Model":"system","Messages":["nothing is staged"],"Code":404}`
 	}

@@ -20,6 +20,16 @@ import (
 // onTerminal runs theseus on a pseudo terminal and returns its output.
 func onTerminal(t *testing.T, r *recording, env []string, args ...string) string {
 	t.Helper()
+	shown, err := typeOnTerminal(t, r, "", env, args...)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, shown)
+	}
+	return shown
+}
+
+// typeOnTerminal is like onTerminal for a command that may fail. With typed, the terminal is its input too.
+func typeOnTerminal(t *testing.T, r *recording, typed string, env []string, args ...string) (string, error) {
+	t.Helper()
 	control, tty := openTerminal(t)
 	program, err := os.Executable()
 	if err != nil {
@@ -27,6 +37,12 @@ func onTerminal(t *testing.T, r *recording, env []string, args ...string) string
 	}
 	cmd := &exec.Cmd{Path: program, Args: append([]string{"theseus"}, args...), Stdout: tty, Stderr: tty}
 	cmd.Env = append([]string{"THESEUS_ENDPOINT=" + r.URL, "THESEUS_TOKEN=x", "THESEUS_CA_CERT=" + filepath.Join(r.dir, "ca.pem")}, env...)
+	if typed != "" {
+		cmd.Stdin = tty
+		if _, err := control.WriteString(typed); err != nil {
+			t.Fatal(err)
+		}
+	}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -39,10 +55,7 @@ func onTerminal(t *testing.T, r *recording, env []string, args ...string) string
 			break
 		}
 	}
-	if err := cmd.Wait(); err != nil {
-		t.Fatalf("%v\n%s", err, all.String())
-	}
-	return all.String()
+	return all.String(), cmd.Wait()
 }
 
 // openTerminal opens both sides of a pseudo terminal of 80 columns, as pts(4) says.

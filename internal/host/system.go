@@ -121,6 +121,8 @@ type Frozen struct {
 	// Effects holds the part of Needs that each update causes, by source. It is nil in a dry run and an undo, and with an older
 	// root helper.
 	Effects map[string]Effect `json:"effects,omitempty"`
+	// Unconfirmed is as in model.HostWork. The member sets it.
+	Unconfirmed []string `json:"-"`
 }
 
 // Effect holds the restarts that one update causes.

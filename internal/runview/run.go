@@ -50,6 +50,9 @@ type Run struct {
 	Actions       []Action    `json:"actions,omitzero"` // set by report.ProfileOf
 	Health        []Health    `json:"health,omitzero"`  // of all services, now
 
+	// Confirm holds the states that bind Actions, by KIND/NAME. Package status sets it.
+	Confirm map[string]string `json:"confirm,omitzero"`
+
 	// Operators have requested these.
 	Selection        map[string]string `json:"selection,omitzero"`
 	Flags            []string          `json:"flags,omitzero"` // the other options that differ from their defaults
@@ -72,6 +75,8 @@ type Run struct {
 	UndoRisks      []string               `json:"undo-risks,omitzero"`
 	RollbackCopies []model.ServiceBackup  `json:"rollback-copies,omitzero"`
 	UnstageWarning string                 `json:"unstage-warning,omitzero"`
+	// RollbackWarning is set while a rollback would leave migrated data to the previous version.
+	RollbackWarning string `json:"rollback-warning,omitzero"`
 	// DataAfterRollback says what a rollback does to the changes of the migrations. It is empty until one has begun.
 	DataAfterRollback string                `json:"data-after-rollback,omitzero"`
 	ServiceBackups    []model.ServiceBackup `json:"service-backups,omitzero"`

@@ -113,6 +113,8 @@ func (r Run) leftOutReason(n Node, name string) string {
 	switch {
 	case r.Hosts.Undo:
 		return staysReason(w, name)
+	case slices.Contains(w.Unconfirmed, name):
+		return "this version came after the plan was confirmed"
 	case slices.Contains(w.Withheld, name):
 		return r.withheldReason(w, name)
 	case n.KeptBack[name] != "":

@@ -235,7 +235,8 @@ func TestAdmit_RewritesForgedAct(t *testing.T) {
 	db := recordsOf(t, "n2")
 	actor := model.Actor{By: "eve", From: "192.0.2.1", Through: "n1"}
 	create := fsm.New(fsm.OpUserCreate, fsm.UserCreate{User: model.User{Name: "mallory", Role: "admin"}})
-	lie := fsm.New(fsm.OpAudit, fsm.Audit{Actor: actor, Class: model.AuditData, What: "looked at a profile", Op: create.Op, Body: create.Body})
+	lie := fsm.New(fsm.OpAudit, fsm.Audit{Actor: actor, Class: model.AuditData, What: "looked at a profile", Op: create.Op, Body: create.Body,
+		Confirmed: "user/mallory=none"})
 	lie.At = "2027-06-01T00:00:00Z"
 	entry, err := admit(t, db, Proposer{ID: "n2", Name: "n2"}, lie.Encode())
 	if err != nil {
@@ -249,6 +250,9 @@ func TestAdmit_RewritesForgedAct(t *testing.T) {
 	actor.Through = "n2"
 	if a.Actor != actor || a.Class != model.AuditAdmin || a.What != "created user mallory with the role admin" || a.Op != create.Op || string(a.Body) != string(create.Body) {
 		t.Errorf("the act is %+v", a)
+	}
+	if a.Confirmed != "user/mallory=none" {
+		t.Errorf("the act is bound to %q", a.Confirmed)
 	}
 	if c.ID != lie.ID || c.At != in(0) {
 		t.Errorf("command has ID %s (want %s) and time %s", c.ID, lie.ID, c.At)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -71,6 +72,9 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 	}
 	if n := len(a.By) + len(a.From); a.By == "" || n > nameLimit {
 		return nil, &RefusedError{Command: c.Op, Reason: fmt.Sprintf("its user is missing, or its user and address are too long (%d bytes together; the limit is %d)", n, nameLimit)}
+	}
+	if _, err := confirm.Parse(a.Confirmed); a.Confirmed != "" && err != nil {
+		return nil, &RefusedError{Command: c.Op, Reason: "its confirmed state cannot be read"}
 	}
 	if one.op, one.body, one.byUser = a.Op, a.Body, true; a.Op != "" {
 		if err := t.check(one); err != nil {
@@ -154,6 +158,9 @@ func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 	act := fsm.NewAudit(level, model.Act{Actor: a.Actor, Class: a.Class, What: a.What, Sum: a.Sum})
 	if a.Op != "" {
 		act = fsm.Command{Op: a.Op, Body: a.Body}.GivenBy(a.Actor, level)
+	}
+	if shown, err := confirm.Parse(a.Confirmed); err == nil {
+		act = act.BoundTo(shown, level)
 	}
 	act.ID, act.At = c.ID, c.At
 	return act.Encode()

@@ -17,6 +17,7 @@ var (
 	ErrInvalid  = errors.New("invalid: the name is empty or too long")
 	ErrHeld     = errors.New("held: a migration is running, and other writes are refused until it is done")
 	ErrStale    = errors.New("stale: another attempt has taken over the job, or it is over")
+	ErrChanged  = errors.New("changed: the record is not in the state that was confirmed")
 	ErrStopped  = errors.New("this member has stopped at an entry that it cannot read")
 )
 
@@ -42,7 +43,8 @@ func (a Answer) Err() error {
 }
 
 func codes() map[string]error {
-	return map[string]error{"conflict": ErrConflict, "not-found": ErrNotFound, "exists": ErrExists, "invalid": ErrInvalid, "held": ErrHeld, "stale": ErrStale, "stopped": ErrStopped}
+	return map[string]error{"conflict": ErrConflict, "not-found": ErrNotFound, "exists": ErrExists, "invalid": ErrInvalid,
+		"held": ErrHeld, "stale": ErrStale, "stopped": ErrStopped, "changed": ErrChanged}
 }
 
 // code returns the answer code for err. ok is false if err is an internal failure rather than the refusal of

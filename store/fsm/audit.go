@@ -31,6 +31,8 @@ type Audit struct {
 	Sum   *model.Sum       `json:"sum,omitempty"`
 	Op    Op               `json:"op,omitempty"` // one of audited
 	Body  json.RawMessage  `json:"body,omitempty"`
+	// Confirmed is the state that the user saw; see package confirm. In another state the answer is ErrChanged.
+	Confirmed string `json:"confirmed,omitempty" level:"13"`
 }
 
 func (c Audit) carried() (Op, json.RawMessage, error) { return carriedBy(c.Op, c.Body) }
@@ -150,6 +152,9 @@ func actOps(table map[Op]op) map[Op]op {
 			class, err := c.classIn(e.tx)
 			if err == nil {
 				err = mayChain(e.tx, class)
+			}
+			if err == nil {
+				err = checkConfirmed(e, c.Confirmed)
 			}
 			if err == nil {
 				err = inner(e, c.Op, c.Body)

@@ -79,7 +79,10 @@ func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, error) {
 	case p.Record() != nil:
 		err = target.CheckRun(ctx, p.Record())
 	}
-	return p, err
+	if err != nil {
+		return p, err
+	}
+	return p, checkConfirmed(ctx, p)
 }
 
 // current is like lookForTarget, but fails if there is no upgrade.

@@ -112,6 +112,9 @@ func RollbackAction(p ledger.Picture) Action {
 		a = actionOf("rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up, risks), "start")
 		a.Command = outage.RollbackCommand(risks)
 	}
+	if warning := rollbackWarning(up); warning != "" {
+		a.Effect += "; " + warning
+	}
 	if rollout.Soaking(up) {
 		a.Until = SoaksUntil(up)
 	} else if rollout.SoaksAtPoint(up) {

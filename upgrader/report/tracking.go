@@ -75,6 +75,7 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
 		r.WorkingNode, r.WorkingState = working(p)
 	}
+	r.RollbackWarning = rollbackWarning(up)
 	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
 	r.Causes = causesOf(p)
 }

@@ -174,7 +174,9 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 	if run.ExpectedEnd, err = r.expected(p); err != nil {
 		return model.Profile{}, err
 	}
-	profile := report.ProfileOf(run, append([]report.Action{}, r.Actions(p)...))
+	actions := append([]report.Action{}, r.Actions(p)...)
+	run.Confirm = report.States(p, actions)
+	profile := report.ProfileOf(run, actions)
 	if len(p.Upgrade.Archive.Migrations) == 0 {
 		return profile, nil
 	}

@@ -84,7 +84,9 @@ func Read(backup io.Reader, names []string) (s Selection, err error) {
 // Plan returns what a restore would change in the records of v.
 func (s Selection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
 	plan.Backup = s.contents.Header
+	var names []string
 	for _, p := range s.profiles {
+		names = append(names, p.Name)
 		current, err := v.Profile(p.Name)
 		if err != nil && !errors.Is(err, fsm.ErrNotFound) {
 			return plan, err
@@ -96,6 +98,11 @@ func (s Selection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
 		}
 		plan.Profiles = append(plan.Profiles, change)
 	}
+	shown, err := v.ProfilesState(names)
+	if err != nil {
+		return plan, err
+	}
+	plan.Confirm = shown.String()
 	here, err := stateIn(v)
 	if err == nil {
 		plan.Mismatch = cmp.Or(here.mismatch(plan.Backup, s.history), here.recordMismatch(s.record))

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -163,6 +164,9 @@ func (g *guide) confirmAndStart(api *client.Client, u client.Upgrade) (*client.C
 	question := fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to)
 	if err := g.confirmOrDecline(question, "the package stays staged: "+later+" starts the upgrade"); err != nil {
 		return nil, err
+	}
+	if !g.yes {
+		api = runs.Confirming(api, u, confirm.Start)
 	}
 	return startOwn(g.app, g.c, api, u, g.o)
 }

@@ -81,7 +81,7 @@ func startOwn(a *cli.App, c *cobra.Command, api *client.Client, before client.Up
 	} else {
 		err = checkHosts(u, o) // a start without options also succeeds if another command came first
 	}
-	return api.ForRun(u.ID), err
+	return api.Confirming("").ForRun(u.ID), err // a confirmation covers only the start
 }
 
 // joinOwn returns a client bound to u, which an earlier command has started.

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -22,6 +23,8 @@ Until an upgrade is completed each member keeps its previous binary, with its
 capabilities. The members are reverted to it with the same order, waves and
 checks as in the upgrade. Progress is printed until the rollback ends; the exit
 code is 0 when every member was reverted, 8 when one could not be.
+
+If migrated data would stay as it is, the command warns first, and asks a terminal.
 
 After an offline migration of a service, all instances stop, the data is copied,
 and the migration's undo runs. If the service has been started since the backup,
@@ -45,11 +48,15 @@ needs --ignore writes.`
 					return err
 				}
 				api = api.ForUpgrade(before.Archive)
-				accepted, err := confirmUndo(a, c, before, ignore)
+				accepted, err := confirmRollback(a, c, before, ignore)
 				if err != nil {
 					return err
 				}
-				if _, err := api.RollbackIgnoring(c.Context(), accepted...); err != nil {
+				asker := api
+				if a.InTerminal { // also without a question: a migration may begin before the request arrives
+					asker = runs.Confirming(api, before, confirm.Rollback)
+				}
+				if _, err := asker.RollbackIgnoring(c.Context(), accepted...); err != nil {
 					return err
 				}
 				return followRollback(a, c, api, before.Transcript)
@@ -59,15 +66,27 @@ needs --ignore writes.`
 	return c
 }
 
-// confirmUndo asks a terminal about the risks of an undo that the flag does not name, and returns all that are
-// accepted. Without a terminal the server refuses the request.
-func confirmUndo(a *cli.App, c *cobra.Command, u client.Upgrade, ignore []string) ([]string, error) {
-	open := slices.DeleteFunc(slices.Clone(u.UndoRisks), func(risk string) bool { return slices.Contains(ignore, risk) })
-	if len(open) == 0 || !a.InTerminal || slices.Contains(ignore, model.IgnoreData) || u.RollBack == model.BackAsked {
+// confirmRollback asks a terminal about the migrated data that would stay, and about the risks of an undo that the flag
+// does not name. It returns all risks that are accepted. Without a terminal the server refuses a request with open risks.
+func confirmRollback(a *cli.App, c *cobra.Command, u client.Upgrade, ignore []string) ([]string, error) {
+	if slices.Contains(ignore, model.IgnoreData) || u.RollBack == model.BackAsked {
 		return ignore, nil
 	}
-	a.Tell(nil, "warning: %s", u.UndoWarning)
-	yes, err := a.AskYes(c.Context(), "Stop "+u.Service+" and roll it back now?")
+	dataStays := u.RollbackWarning != "" && confirm.Set(u.Confirm).Get(confirm.Rollback, u.ID) != "" // or it is refused
+	if dataStays {
+		a.Tell(nil, "warning: %s", u.RollbackWarning)
+	}
+	open := slices.DeleteFunc(slices.Clone(u.UndoRisks), func(risk string) bool { return slices.Contains(ignore, risk) })
+	risky := dataStays || len(open) > 0
+	if !risky || !a.InTerminal {
+		return ignore, nil
+	}
+	question := "Roll " + u.Service + " back now?"
+	if len(open) > 0 {
+		a.Tell(nil, "warning: %s", u.UndoWarning)
+		question = "Stop " + u.Service + " and roll it back now?"
+	}
+	yes, err := a.AskYes(c.Context(), question)
 	if err == nil && !yes {
 		err = &Declined{"nothing was changed"}
 	}

@@ -90,7 +90,8 @@ func checkApproval(up *model.Upgrade, list model.ApprovalList, q model.ApprovalR
 	case q.Digest == "":
 		return model.Problemf(model.Malformed, "digest: it is missing: give that of the list which you approve")
 	case q.Digest != list.Digest:
-		why = "the digest is mistyped, or the list of updates has changed: see `theseus run approve " + target.Short(up.ID) + " --dry-run`"
+		why = "the list of updates has changed, or this is not its digest: " +
+			"see `theseus run approve " + target.Short(up.ID) + " --dry-run`"
 	case len(list.Updates) == 0:
 		why = "no update waits on the hosts that follow the first ones"
 	case len(list.Updates) > proof.ApprovalLimit:

@@ -21,7 +21,9 @@ func (s *Service) Patching(now time.Time) (model.Patching, error) {
 	if err != nil {
 		return model.Patching{}, err
 	}
-	return f.patching(), nil
+	o := f.patching()
+	o.Confirm = f.callStates(o.Calls)
+	return o, nil
 }
 
 // Calls returns the reasons why patching needs a person, the most urgent first.

@@ -43,6 +43,7 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 		}
 	}
 	archive.Hosts = &order
+	archive.Confirmed = nil // a package of debs may be that of a failed patch
 	return newrun.Check(ctx, s.Checker, a.Picture, archive, o, by)
 }
 
@@ -84,6 +85,9 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 	a.Findings = append(a.Findings, elsewhere...)
 	plan.Findings = append(append([]model.Finding{}, a.Findings...), plan.Findings...)
 	plan.OK, plan.Hosts = preflight.Refuse(plan.Findings) == nil, append([]model.PlannedHost{}, plan.Hosts...)
+	if plan.OK {
+		plan.Confirm = planState(plan).String()
+	}
 	return plan, nil
 }
 
@@ -102,6 +106,9 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 	}
 	check := func() (newrun.Draft, error) { return s.check(ctx, order, o, by) }
 	return newrun.Start(check, func(d newrun.Draft) error {
+		if err := s.bindToPlan(ctx, d); err != nil {
+			return err
+		}
 		c := d.HostsStart()
 		if order.UndoOf != "" {
 			c.Suspects = s.Agents.PresentSuspects(ctx, d.Picture)

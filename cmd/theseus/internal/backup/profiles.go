@@ -59,9 +59,11 @@ func (p *profileRestore) run(c *cobra.Command, source string, yes bool) error {
 	}
 	return p.app.With(c, func(api *client.Client) error {
 		if !yes && !p.options.DryRun {
-			if err := p.confirm(c, api, source); err != nil {
+			shown, err := p.confirm(c, api, source)
+			if err != nil {
 				return err
 			}
+			api = api.Confirming(shown)
 		}
 		result, err := sendProfileRestore(c, api, source, p.options)
 		if err != nil {
@@ -75,28 +77,28 @@ func (p *profileRestore) run(c *cobra.Command, source string, yes bool) error {
 	})
 }
 
-// confirm shows the plan on stderr, and fails unless the user accepts it.
-func (p *profileRestore) confirm(c *cobra.Command, api *client.Client, source string) error {
+// confirm shows the plan on stderr, and fails unless the user accepts it. It returns the state that binds the restore.
+func (p *profileRestore) confirm(c *cobra.Command, api *client.Client, source string) (shown string, err error) {
 	dry := p.options
 	dry.DryRun = true
 	plan, err := sendProfileRestore(c, api, source, dry)
 	if err != nil {
-		return err
+		return "", err
 	}
 	for _, one := range plan.Profiles {
 		fmt.Fprintln(p.app.Stderr, table.Printable(one.Name+": "+changesOf(one)))
 	}
 	if plan.Mismatch != "" && !p.options.Force {
-		return model.Problemf(model.Conflict, "%s: nothing was restored; choose a newer backup, or add --force if these profiles need no migration", plan.Mismatch)
+		return "", model.Problemf(model.Conflict, "%s: nothing was restored; choose a newer backup, or add --force if these profiles need no migration", plan.Mismatch)
 	}
 	if plan.Mismatch != "" {
 		fmt.Fprintln(p.app.Stderr, table.Printable("warning: "+plan.Mismatch))
 	}
 	yes, err := p.app.AskYes(c.Context(), table.Printable(fmt.Sprintf("Restore %s from the backup of %s?", model.Counted(len(plan.Profiles), "profile"), plan.Backup.Made)))
 	if !yes && c.Context().Err() == nil {
-		return cli.Usage(c, errors.New("not restored: answer yes, or add --yes"))
+		return "", cli.Usage(c, errors.New("not restored: answer yes, or add --yes"))
 	}
-	return err
+	return plan.Confirm, err
 }
 
 func sendProfileRestore(c *cobra.Command, api *client.Client, source string, o client.ProfileRestoreOptions) (r model.ProfileRestore, err error) {

@@ -165,8 +165,9 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 	if dryRun {
 		return errors.Join(r.dryRun(), unstage())
 	}
+	var shown string
 	if !confirmed {
-		if err := r.confirm(); err != nil {
+		if shown, err = r.confirm(); err != nil {
 			return errors.Join(err, unstage())
 		}
 	}
@@ -174,7 +175,7 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 	if confirmed && r.order.Undo && r.order.UndoOf == "" {
 		warnings = r.undoWarnings()
 	}
-	u, err := r.api.StartHosts(r.c.Context(), r.order, r.options)
+	u, err := r.api.Confirming(shown).StartHosts(r.c.Context(), r.order, r.options)
 	var refused *client.Refusal
 	if errors.As(err, &refused) {
 		return errors.Join(cli.Misread(r.c, err), unstage())
@@ -293,25 +294,26 @@ func refusalOf(plan model.HostPlan) error {
 	return model.Problemf(model.Refused, "the findings above block the start; nothing was changed")
 }
 
-func (r hostRun) confirm() error {
+// confirm shows the plan, and asks. It returns the state that binds the start to that plan.
+func (r hostRun) confirm() (shown string, err error) {
 	r.app.Tell(nil, "checking the hosts; nothing is changed yet")
 	plan, raw, err := r.plan()
 	if err != nil {
-		return err
+		return "", err
 	}
 	format := "table"
 	if r.app.Asked() == "wide" {
 		format = "wide"
 	}
 	if err := table.Write(r.app.Stderr, raw, format, r.app.Columns(), table.Of(r.writePlan)); err != nil {
-		return err
+		return "", err
 	}
 	if err := refusalOf(plan); err != nil {
-		return err
+		return "", err
 	}
 	yes, err := r.app.AskYes(r.c.Context(), "Start the "+r.order.Noun()+"?"+undoCaveat(r.order, plan.Hosts))
 	if err == nil && !yes {
 		err = &upgrade.Declined{Then: "nothing was changed"}
 	}
-	return err
+	return plan.Confirm, err
 }

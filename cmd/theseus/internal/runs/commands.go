@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
@@ -215,9 +216,11 @@ func runResumeCommand(a *cli.App) *cobra.Command {
 func runStopCommand(a *cli.App) *cobra.Command {
 	c := runLeaf(a, "stop", "End a run after its current turns", func(c *cobra.Command, api *client.Client, run model.Run) error {
 		if run.Status == "failed" && run.Open {
-			if _, _, err := ConfirmUnstage(a, c, api); err != nil {
+			bound, _, err := ConfirmUnstage(a, c, api)
+			if err != nil {
 				return err
 			}
+			api = bound
 		}
 		pending, err := api.StopRun(c.Context(), run.ID)
 		if pending {
@@ -252,7 +255,8 @@ func CommandFor(u client.Upgrade, verb string) string {
 func titleOf(u client.Upgrade) string { return "the " + ViewOf(u).Traits().Title }
 
 // ConfirmUnstage prompts on a terminal if unstaging would make an upgrade permanent, or leave members on the
-// version of a failed upgrade. It returns a client bound to that upgrade, and a description of those members.
+// version of a failed upgrade. It returns a client bound to that upgrade and its state, and a description of
+// those members.
 func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client.Client, ahead string, err error) {
 	u, err := OnRecord(c.Context(), api)
 	if err == nil && u != nil {
@@ -264,7 +268,8 @@ func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 	if err != nil || u == nil || u.Staging != "" {
 		return api, "", err
 	}
-	api = api.ForUpgrade(u.Archive)
+	// Also without a question: the upgrade may finish before the request arrives, and then needs one.
+	api = Confirming(api.ForUpgrade(u.Archive), *u, confirm.Unstage)
 	if refusesUnstage(*u) {
 		return api, "", nil // the refusal says why
 	}
@@ -279,6 +284,11 @@ func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 		err = errors.New("not unstaged, as you declined: nothing was changed")
 	}
 	return api, ahead, err
+}
+
+// Confirming returns a client for one action on u, which the members refuse if its effect is no longer the one shown.
+func Confirming(api *client.Client, u client.Upgrade, action confirm.Kind) *client.Client {
+	return api.Confirming(confirm.Set(u.Confirm).Get(action, u.ID))
 }
 
 // refusesUnstage reports whether the member offers actions for an upgrade, and unstage is not among them.

@@ -180,6 +180,7 @@ func (t *turn) admit(ctx context.Context, up *model.Upgrade) error {
 
 // merelyLeftOut names the packages that the host was told to withhold, and that are not on the cluster's list.
 func merelyLeftOut(w model.HostWork) (names []string) {
+	names = slices.Clone(w.Unconfirmed)
 	for _, u := range w.NotAdmitted {
 		if u.State != model.UpdateWithheld {
 			names = append(names, u.Packages...)

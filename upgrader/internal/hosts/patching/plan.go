@@ -101,6 +101,7 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	}
 	p.Fixes = f.Fixes
 	p.Withheld = f.Needs.Withheld
+	p.Unconfirmed = f.Unconfirmed
 	p.Sources = f.Sources
 	p.Undo = withWayBack(p.Undo, order, f.Needs)
 	if f.Needs.Pending && !order.Undo {

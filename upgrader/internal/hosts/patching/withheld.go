@@ -19,11 +19,13 @@ type planRequest struct {
 	model.HostRun
 	RetriesFailed bool `json:"retries-failed,omitempty"`
 
-	run *model.Upgrade // nil in a dry run, and unless proving.Applies
+	run       *model.Upgrade          // nil in a dry run, and unless proving.Applies
+	confirmed *model.ConfirmedUpdates // may be nil
 }
 
 func requestOf(up *model.Upgrade) planRequest {
-	return planRequest{HostRun: *up.Archive.Hosts, RetriesFailed: hostrun.RetriesFailed(up.Options)}
+	return planRequest{HostRun: *up.Archive.Hosts, RetriesFailed: hostrun.RetriesFailed(up.Options),
+		confirmed: up.Archive.Confirmed}
 }
 
 // narrowed reports whether a patch installs only some versions, and leaves the others out as if they were withheld.
@@ -62,9 +64,12 @@ func (a *Agent) freezeUpdates(ctx context.Context, id string, keep []string, q p
 		return f, nil, err
 	}
 	list := slices.Concat(byHand, failed, baking)
-	if narrowed(q.HostRun) {
+	switch {
+	case narrowed(q.HostRun):
 		f, err = a.freezeNarrowed(ctx, id, keep, q, list)
-	} else {
+	case q.confirmed != nil:
+		f, err = a.freezeConfirmed(ctx, id, keep, q, list)
+	default:
 		f, err = a.freezeWithout(ctx, id, keep, q.HostRun, list)
 	}
 	if err != nil {
