@@ -78,8 +78,11 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, p.Visit("Estate"))
 	shows(t, p, "3 hosts, 1 open run", "n3 has a turn", "Pause")
 	hides(t, p, "Give up") // it is not overdue
+	openDialog(t, p, "Stop")
 	answer, err := c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/hosts/n3/give-up", "", ""))
 	answered(t, answer, err, 200)
+	check(t, p.Await("Resume")) // behind the dialog, which must keep its own state
+	wantOutdated(t, p, "Stop")
 	check(t, p.Visit("Ship"))
 	shows(t, p, "n3 did not return from a reboot", "n3: given up by admin")
 	showsOnce(t, p, "its turn was given up")
@@ -90,6 +93,7 @@ func TestDashboard_Hosts(t *testing.T) {
 	shows(t, p, "reboot of the hosts", "planned: reboot", "given up by admin")
 	showsOnce(t, p, "its turn was given up")
 	checkHistoryView(t, p)
+	checkForms(t, p, colleague{t, c})
 
 	check(t, p.Visit("Hosts"))
 	confirm(t, p, "Take n2 out", "reason", "<b>new</b> disk")
@@ -122,6 +126,7 @@ func TestDashboard_Hosts(t *testing.T) {
 
 	confirm(t, p, "Put n2 back")
 	check(t, p.Await("Take n2 out"))
+	checkRoleChange(t, p, v, colleague{t, c})
 	checkPagePolicy(t, p)
 }
 

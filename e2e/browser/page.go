@@ -10,11 +10,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
@@ -234,6 +236,15 @@ func (p *Page) Drop(file, text string) error {
 		return fmt.Errorf("drop %s onto %q: %w", file, text, err)
 	}
 	return nil
+}
+
+// Escape presses the key that closes a dialog.
+func (p *Page) Escape() error { return p.do(chromedp.KeyEvent(kb.Escape)) }
+
+// SetZone gives the page a time zone, such as Asia/Tokyo. Its scripts see that after a reload.
+func (p *Page) SetZone(name string) error {
+	_, err := chromedp.Call(p.ctx, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name})
+	return err
 }
 
 // Reload loads the page again.

@@ -169,6 +169,27 @@ func TestUpdates_PhoneWithFailedRead(t *testing.T) {
 	delete(answers, "hosts/withheld")
 	o := newOperator(t, answers, Screen{Width: Phone.Width, Height: Phone.Height, Dark: true})
 	o.sees("phone", "Left out\n?", "The withheld versions are unknown", "Spreading\n94", "Time to become healthy", "Pause")
+
+	o.check(o.Click("Review and approve"))
+	o.check(o.Await("library93"))
+	const hidden = `[...document.querySelectorAll("dialog td")].filter((td) => td.getBoundingClientRect().right > innerWidth).length`
+	if got, err := o.Value(hidden); got != "0" {
+		t.Errorf("%s cells of the approval's list lie beside the screen: %v", got, err)
+	}
+}
+
+func TestUpdates_CardNamesHostsOfEachUpdate(t *testing.T) {
+	updates := mockUpdates()[:2]
+	updates[0].Hosts = []string{"host1"}
+	updates[1].Hosts = []string{"host2"}
+	answers := answersOfUpdates()
+	answers["hosts/updates"] = map[string]any{"updates": worded(updates)}
+	o := newOperator(t, answers, Desk)
+	o.check(o.Await("tzdata"))
+	got, err := o.Value(`document.querySelector("[data-stage=waiting]").innerText.match(/curl|tzdata|host[12]/g).join(" ")`)
+	if got != `"tzdata host2 curl host1"` {
+		t.Errorf("the card has %s, %v", got, err)
+	}
 }
 
 func TestUpdates_SelfUpgradeKeepsShip(t *testing.T) {

@@ -20,6 +20,7 @@ export function actionsOf(params) {
   return (params.actions ?? []).map((action) => ({
     ...action,
     archive: params.archive, // the request names the upgrade that the operator was asked about
+    state: params.confirm?.[`${action.id}/${params.id}`],
     title: action.body?.force ? `Try ${about.to} again with force` : (titles[action.id]?.(about) ?? action.command),
     text: (action.body?.force ? "This build has failed before. " : "") + sentence(action.effect),
     main: ["start", "resume"].includes(action.id) && !action.body?.force,

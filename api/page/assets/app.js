@@ -1,6 +1,7 @@
 // The dashboard's root: the login, the open view and the cluster state.
 import { html, render, useEffect, useErrorBoundary, useMemo, useState } from "./html.js";
 import { Frame } from "./parts/frame.js";
+import { useRead } from "./read.js";
 import { resume } from "./session.js";
 import { upload } from "./upload.js";
 import { Api } from "./views/api.js";
@@ -50,6 +51,8 @@ function App() {
 function Dashboard({ session }) {
   const [seen, setSeen] = useState({});
   useEffect(() => new Watch(session.client, setSeen).start(), [session]);
+  const account = useRead(session, `users/${encodeURIComponent(session.user)}`, 10000, seen.news?.users).data;
+  if (account) session.follow(account.Roles[0]);
   const uploads = useUploads(session.client);
   const { view: at, item } = useAddress();
   return html`<${Frame} session=${session} seen=${seen} views=${views.filter((view) => !view.role || session.may(view.role))} at=${at}>

@@ -12,11 +12,14 @@ const view = (label, link) => () => ({ label, link });
 const [hostList, services, staged] = [
   view("Show the hosts", "#/hosts"), view("Show the services", "#/services"), view("Show the staged patch", "#/upgrade")];
 
-const steer = (label, verb, text, more) => ({ run }) =>
-  (run ? { label, dialog: Request, path: `runs/${run}/${verb}`, text, ...more } : []);
+// steer binds its request to the state of a kind, which is by default the verb.
+const steer = (label, verb, text, { kind = verb, ...more } = {}) => ({ run, states }) =>
+  (run ? { label, dialog: Request, path: `runs/${run}/${verb}`, text, state: states[`${kind}/${run}`], ...more } : []);
 const resume = steer("Resume the run", "resume", "The remaining hosts get their turns.");
-const stop = steer("Stop the run", "stop", "No further turn begins. The hosts that are done keep their changes.", { danger: true });
-const accept = (label, finding, text) => steer(label, "resume", text, { danger: true, body: { ignore: [finding] } });
+const stop = steer("Stop the run", "stop", "No further turn begins. The hosts that are done keep their changes.",
+  { danger: true, kind: "unstage" });
+const accept = (label, finding, text) =>
+  steer(label, "resume", text, { danger: true, body: { ignore: [finding] }, kind: finding === "alerts" ? "alerts" : "resume" });
 const acceptLoss = (finding) => accept("Accept the loss", finding, "The run goes on, and the other hosts may lose the same.");
 const acceptNoUndo = accept("Go on without it", "undo", "The run goes on, also on other hosts that lose a way back. A bad update may then stay.");
 const acceptAlerts = accept("Accept the alerts", "alerts", "The run goes on despite the present alerts. Another alert holds it again.");
@@ -27,7 +30,8 @@ const undo = ({ undo: run }) => (run ? { label: "Undo the patch", dialog: HostRu
 const part = ({ run }) => ({ label: "Name the bad update", dialog: PartSuspects, run });
 const testAlerts = () => ({ label: "Ask Prometheus now", dialog: TestAlerts });
 
-const eachHost = (button) => ({ hosts, peers }) => hosts.map((name) => ({ dialog: Request, ...button(name, peers) }));
+const eachHost = (button) => ({ hosts, peers, states }) =>
+  hosts.map((name) => ({ dialog: Request, state: states[`host/${name}`], ...button(name, peers) }));
 const giveUp = eachHost((name) => ({ label: `Give up ${name}`, path: pathOf(name, "give-up"), danger: true,
   text: "Its turn ends, the run fails, and its updates are withheld. Until it is healthy, the host counts as down." }));
 const putBack = eachHost((name) => ({ label: `Put ${name} back`, method: "DELETE", path: pathOf(name, "maintenance"),
@@ -49,7 +53,8 @@ const addSchedule = ({ hosts }) => ({ label: "Add a schedule", dialog: SetSchedu
 const relabel = ({ hosts }) => ({ label: "Label these hosts", dialog: Label, names: hosts, chosen: hosts });
 
 const withhold = ({ name, version }) => ({ label: `Withhold ${name}`, dialog: Withhold, name, version });
-const allow = ({ name, version, why }) => ({ label: `Allow ${name}`, dialog: Allow, entry: { package: name, version, reason: why } });
+const allow = ({ name, version, why, states }) => ({ label: `Allow ${name}`, dialog: Allow,
+  entry: { package: name, version, reason: why, confirm: states[`withheld/${name}${version ? `=${version}` : ""}`] } });
 
 // A cause whose only remedy is a command for root on a host has no entry.
 const buttons = {
@@ -100,8 +105,8 @@ export const callOf = (calls, id) => calls?.find((call) => call.wait?.run === id
 // isInHeadline reports whether the headline of a call's run says the same as the call.
 export const isInHeadline = (call) => ["lost", "failed", "given-up", "unrepaired", "paused", "approval", "bake-silent"].includes(call.wait?.cause);
 
-export function buttonsOf(call, peers) {
+export function buttonsOf(call, peers, states = {}) {
   const [name, version] = call.version?.split("=") ?? [];
-  const facts = { hosts: [], ...call.wait, schedule: call.schedule ?? "", undo: call.undo ?? call.wait?.run, name, version, peers };
+  const facts = { hosts: [], ...call.wait, schedule: call.schedule ?? "", undo: call.undo ?? call.wait?.run, name, version, peers, states };
   return (buttons[call.wait?.cause] ?? []).flatMap((button) => button(facts));
 }

@@ -29,7 +29,8 @@ export class Client {
       response = await fetch(root + path, { ...options, headers, credentials: "omit", cache: "no-store" });
     } catch (error) {
       if (error.name === "AbortError") throw error;
-      throw new Unanswered(`${options.method ?? "GET"} ${path}: no answer`);
+      throw new Unanswered(options.method ? "the member did not answer, so it is unknown whether the request was carried out: look before you repeat it"
+        : "the member does not answer");
     }
     if (response.status >= 400) throw await this.refusal(response);
     return response;

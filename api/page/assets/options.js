@@ -1,4 +1,6 @@
 // The options of patches, reboots and schedules: their words, and their way into and out of a form.
+import { zone } from "./moment.js";
+import { typedWindow } from "./windows.js";
 
 // A choice of options has the form of a schedule: these switches, and the run options under "options".
 export const switches = {
@@ -17,7 +19,7 @@ export const options = {
   requireApproval: { title: "Approval", type: "switch", label: "A person approves the updates before the other hosts get them" },
   probation: { title: "Probation", hint: "healthy time after a turn", empty: "default" },
   apart: { title: "Kept apart by", hint: "a label, such as rack", empty: "none" },
-  window: { title: "Window", hint: "such as Sun 02:00-05:00", empty: "any time", rare: true },
+  window: { title: "Window", type: "window", hint: `such as Sun 02:00-05:00, in ${zone}`, empty: "any time", rare: true },
   deadline: { title: "Time limit of a turn", hint: "such as 30m", empty: "default", rare: true },
   healthWait: { title: "Time to become healthy", empty: "default", rare: true },
   await: { title: "Wait for silent hosts", empty: "default", rare: true },
@@ -37,7 +39,7 @@ export function describeOptions({ more, ...named } = {}) {
   return names.map((name) => [options[name]?.title ?? name, options[name]?.type === "switch" ? "required" : textOf(set[name])]);
 }
 
-const parsers = { switch: Boolean, number: Number, list: wordsOf };
+const parsers = { switch: Boolean, number: Number, list: wordsOf, window: typedWindow };
 
 // choiceIn reads the named switches and options from a form. The other options stay as they were.
 export function choiceIn(form, names, was = {}) {
@@ -49,6 +51,18 @@ export function choiceIn(form, names, was = {}) {
     else delete choice.options[name];
   }
   return choice;
+}
+
+// The fields whose flags have other names.
+const fieldsByFlag = { only: "Packages", now: "Also waive any bake" };
+
+// withFieldNames gives the flags in a member's message the names of their fields. Those in a command for a shell stay.
+export function withFieldNames(message) {
+  return message.replace(/`[^`]*`|(?<![\w-])--([a-z][a-z-]*)/g, (text, flag = "") => {
+    const option = options[flag.replace(/-(\w)/g, (_, letter) => letter.toUpperCase())];
+    const name = fieldsByFlag[flag] ?? option?.title ?? switches[flag]?.label;
+    return name ? `“${name}”` : text;
+  });
 }
 
 export const scheduleTitle = (name) => (name ? `the schedule ${name}` : "the schedule");

@@ -9,6 +9,7 @@ export class Session {
 
   constructor(kept, ended) {
     Object.assign(this, kept); // user, role and token
+    this.granted = this.role; // the token's role
     this.#ended = ended;
     this.client = new Client(`Bearer ${this.token}`, () => this.#end("Your session has expired: log in again."));
   }
@@ -27,6 +28,12 @@ export class Session {
       () => this.#end(),
       (error) => this.#end(`This tab has forgotten your login, but the cluster has not (${error.message}): there it ends eight hours after you logged in.`),
     );
+  }
+
+  // follow takes over the user's present role. A token never has a higher role than at the login.
+  follow(role) {
+    this.promoted = ranks.indexOf(role) > ranks.indexOf(this.granted) && role;
+    this.role = this.promoted ? this.granted : role;
   }
 
   // may reports whether the user has at least this role. The members enforce roles; this

@@ -10,6 +10,7 @@ const path = "system/upgrade/stage";
 
 // upload sends a file, and calls tell with the amount that the cluster has received.
 export async function upload(client, file, tell) {
+  if (file.size === 0) throw new Error(`${file.name} is empty: choose a package, or download it again.`);
   tell(0);
   if (file.size > hashable) {
     await client.ask(path, { method: "POST", body: file });

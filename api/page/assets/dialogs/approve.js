@@ -19,8 +19,11 @@ export function Approve({ desk, close, run, waives }) {
     try {
       await desk.send("POST", path, { digest: list.digest, now: form.has("now") || endsBake });
     } catch (error) {
-      if (error.status === 409) again();
-      throw error;
+      if (error.status !== 409) throw error;
+      again();
+      const now = await desk.session.client.get(path).catch(() => list);
+      if (now.digest === list.digest) throw error;
+      throw new Error("The list has changed since it was shown, so nothing was approved. This is the new one.");
     }
   };
   const untried = list.updates.filter(({ bake }) => bake === "untried");
@@ -50,14 +53,14 @@ function Row({ update }) {
   const ids = partlyKnown(cves, !update["cves-unknown"], "none named");
   const word = update.state === "unapproved" ? "to approve" : update.word;
   return html`<tr>
-    <td title=${update.packages.join(", ")}><b>${update.source}</b>${update.security && html` <small>security</small>`}</td>
-    <td>${from.join(", ")} → ${update.version}</td>
-    <td title=${update.shown}>${bake === "baked" ? bake : html`<b>${bakes[bake] ?? bake}</b>`}<br />
+    <td data-title="Update" title=${update.packages.join(", ")}><b>${update.source}</b>${update.security && html` <small>security</small>`}</td>
+    <td data-title="Version">${from.join(", ")} → ${update.version}</td>
+    <td data-title="Bake" title=${update.shown}>${bake === "baked" ? bake : html`<b>${bakes[bake] ?? bake}</b>`}<br />
       <small>${update["approved-by"] ? `approved by ${update["approved-by"]}` : word}</small></td>
-    <td>${update["superseded-by"] ? html`<b>by ${update["superseded-by"]}</b>` : update.superseded}</td>
-    <td title=${update["cves-unknown"]}>${cves.length > 3 ? html`<details><summary>${cves.length} ids</summary>${ids}</details>` : ids}</td>
-    <td>${partlyKnown(update.reboot ? ["the host", ...restarts] : restarts, !update["restarts-unknown"], "nothing")}</td>
-    <td>${update.hosts.length > 3 ? html`<details><summary>${update.hosts.length} hosts</summary>${update.hosts.join(", ")}</details>`
+    <td data-title="Superseded">${update["superseded-by"] ? html`<b>by ${update["superseded-by"]}</b>` : update.superseded}</td>
+    <td data-title="CVEs" title=${update["cves-unknown"]}>${cves.length > 3 ? html`<details><summary>${cves.length} ids</summary>${ids}</details>` : ids}</td>
+    <td data-title="Restarts">${partlyKnown(update.reboot ? ["the host", ...restarts] : restarts, !update["restarts-unknown"], "nothing")}</td>
+    <td data-title="For">${update.hosts.length > 3 ? html`<details><summary>${update.hosts.length} hosts</summary>${update.hosts.join(", ")}</details>`
       : update.hosts.join(", ")}</td>
   </tr>`;
 }

@@ -1,4 +1,5 @@
 // The form that sets or changes a blackout.
+import { confirming, stateOf } from "../confirm.js";
 import { html } from "../html.js";
 import { zone } from "../moment.js";
 import { Question } from "../parts/question.js";
@@ -23,13 +24,19 @@ function momentIn(form, name, was) {
   return day && [day, time, zone].filter(Boolean).join(" ");
 }
 
+// freeName returns the state in which a new blackout may take a name: none has it, or one that has ended.
+async function freeName(client, name) {
+  const old = (await client.get("blackouts")).find((one) => one.name === name);
+  if (old && old.state !== "ended") throw new Error(`There is a blackout ${name}: edit that one, or choose another name.`);
+  return old ? old.confirm : stateOf("blackout", name, "none");
+}
+
 export function SetBlackout({ desk, close, was = {} }) {
   const run = async (form) => {
     const [name, on, reason] = ["name", "on", "reason"].map((field) => form.get(field).trim());
-    const taken = !was.name && (await desk.session.client.get("blackouts")).some((one) => one.name === name && one.state !== "ended");
-    if (taken) throw new Error(`There is a blackout ${name}: edit that one, or choose another name.`);
+    const state = was.name ? was.confirm : await freeName(desk.session.client, name);
     const times = { from: momentIn(form, "from", was.from), until: momentIn(form, "until", was.until) };
-    await desk.send("PUT", blackoutPath(name), { name, on, reason, ...times });
+    await desk.send("PUT", blackoutPath(name), { name, on, reason, ...times }, confirming(state));
   };
   const title = was.name ? `Edit the blackout ${was.name}` : "Set a blackout";
   return html`<${Question} title=${title} confirm="Save the blackout" run=${run} close=${close}>

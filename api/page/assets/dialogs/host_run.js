@@ -1,4 +1,5 @@
 // The dialogs that start a patch, a reboot or the undo of a run: the options, then the dry run's plan with the confirmation.
+import { confirming } from "../confirm.js";
 import { shortID } from "../hosts.js";
 import { html, useEffect, useState } from "../html.js";
 import { choiceIn, options, scheduleTitle, switches, wordsOf } from "../options.js";
@@ -31,13 +32,13 @@ function subjectOf({ noun, only, archive, run }, choice) {
 
 // HostRun plans and starts the run that order.noun names. only is the one host of a reboot, archive the staged package of an offline
 // patch, and run the patch to undo. A patch begins with the options of the named schedule, and with those of preset on top.
-// The start sends the dry run's query and options.
+// The start sends the dry run's query and options, and is bound to its plan.
 export function HostRun({ desk, close, ...order }) {
   const { noun, archive } = order;
-  const [{ choice, plan, problem, round = 0 }, setState] = useState({});
+  const [{ choice, plan, problem, changed, round = 0 }, setState] = useState({});
   const moveTo = (next) => setState({ ...next, round: round + 1 });
-  const send = (chosen, more = "") =>
-    desk.send("POST", `hosts/${noun}?${more}${queryOf(order, chosen)}`, chosen.options, archive && { "X-Theseus-Upgrade": archive });
+  const send = (chosen, more, state) => desk.send("POST", `hosts/${noun}?${more}${queryOf(order, chosen)}`, chosen.options,
+    { ...(archive && { "X-Theseus-Upgrade": archive }), ...confirming(state) });
   const dryRun = async (chosen) => moveTo({ choice: chosen, plan: await send(chosen, "dry-run=true&") });
   useEffect(() => {
     if (noun === "undo") dryRun({ options: {} }).catch((error) => setState({ problem: error.message }));
@@ -48,12 +49,23 @@ export function HostRun({ desk, close, ...order }) {
 
   const again = (form) =>
     dryRun({ ...choice, options: { ...choice.options, ignore: [...(choice.options.ignore ?? []), ...form.getAll("ignore")] } });
-  const start = () => send(choice).then(() => location.assign("#/now"));
+  // After a conflict it shows the present plan, if that is another.
+  const start = async () => {
+    try {
+      await send(choice, "", plan.confirm);
+    } catch (error) {
+      const now = error.status === 409 ? await send(choice, "dry-run=true&") : plan;
+      if (now.confirm !== plan.confirm) moveTo({ choice, plan: now, changed: true });
+      throw error;
+    }
+    location.assign("#/now");
+  };
   const question = plan.ok
     ? { title: `Start ${subject}?`, confirm: `Start the ${noun}`, danger: true, run: start }
-    : { title: `The ${noun} cannot start`, confirm: "Dry run again", stays: true, run: again };
-  const back = html`<button type="button" onClick=${() => moveTo({ choice })}>Change the options</button>`;
+    : { title: `The ${noun} cannot start`, confirm: "Dry run again", stays: true, onlyReads: true, run: again };
+  const back = { label: "Change the options", run: () => moveTo({ choice }) };
   return html`<${Question} key=${round} ...${question} other=${back} close=${close}>
+    ${changed && html`<p class="caution" role="alert">The plan has changed since it was shown, so nothing was started. This is the new one.</p>`}
     ${plan.ok && html`<p>${describeCourse(choice.options)} <b>${lacking(plan.hosts)}</b></p>`}
     ${plan.ok && noun === "undo" && html`<p>The suspects among these updates are withheld, or all of them if none stands out.</p>`}
     <${HostPlan} plan=${plan} />
@@ -77,7 +89,7 @@ function Choices({ title, order, last, desk, run, close }) {
   const [source, choice] = offers.find(([name]) => name === picked) ?? offers[0];
   const names = fieldsOf(order);
   const submit = (form) => run({ ...choiceIn(form, names, choice), packages: wordsOf(form.get("packages") ?? "") });
-  return html`<${Question} title=${title} confirm="Dry run" stays run=${submit} close=${close}>
+  return html`<${Question} title=${title} confirm="Dry run" stays onlyReads run=${submit} close=${close}>
     <p>The dry run shows what each host would do.${isPatch && " The hosts refresh their package lists for it, which can take minutes."}</p>
     ${isPatch && html`<fieldset class="pairs">
       ${schedules.length > 0 && html`<label><b>Take the options of</b>

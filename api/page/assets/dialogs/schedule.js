@@ -1,10 +1,12 @@
 // The form that adds or changes a patch schedule.
+import { confirming, stateOf } from "../confirm.js";
 import { html } from "../html.js";
 import { zone } from "../moment.js";
 import { choiceIn, options, scheduleTitle } from "../options.js";
 import { OptionFields } from "../parts/options.js";
 import { Pending, Question } from "../parts/question.js";
 import { useOnce } from "../read.js";
+import { storedWindow, typedWindow } from "../windows.js";
 
 const fields = [...Object.keys(options).filter((name) => name !== "window"), "security", "no-reboot", "restart-others"];
 
@@ -20,19 +22,19 @@ export function SetSchedule({ desk, close, name, on, accept }) {
   if (!was) return html`<${Pending} title=${title} problem=${problem ?? (data && "It has been removed.")} close=${close} />`;
   const choice = accept ? { ...was, options: { ...was.options, ignore: [...(was.options?.ignore ?? []), accept] } } : was;
   const run = async (form) => {
-    const schedule = { ...choiceIn(form, fields, was), name: name ?? form.get("name").trim(), window: form.get("window").trim() };
-    const present = named(await desk.session.client.get("hosts/schedules"), schedule.name);
-    if (isNew && present) throw new Error(`This would replace ${scheduleTitle(schedule.name)}: edit that one, or choose another name.`);
-    if (present?.since !== was.since) throw new Error("Somebody has changed this schedule meanwhile: cancel, and edit it again.");
-    const answer = await desk.send("PUT", "hosts/schedule", schedule);
+    const schedule = { ...choiceIn(form, fields, was), name: name ?? form.get("name").trim(), window: typedWindow(form.get("window")) };
+    const taken = isNew && named(await desk.session.client.get("hosts/schedules"), schedule.name);
+    if (taken) throw new Error(`This would replace ${scheduleTitle(schedule.name)}: edit that one, or choose another name.`);
+    const state = isNew ? stateOf("schedule", schedule.name, "none") : was.confirm;
+    const answer = await desk.send("PUT", "hosts/schedule", schedule, confirming(state));
     desk.warn(answer.warnings, answer["relies-on"]);
   };
   return html`<${Question} title=${title} confirm="Save the schedule" run=${run} close=${close}>
     <p>A patch starts each time the window opens.${!isNew && " An open patch of this schedule follows the change."}</p>
     <fieldset>
       ${isNew && html`<label><b>Name</b><input name="name" placeholder="none" autocomplete="off" /></label>`}
-      <label><span><b>Window</b>: such as Sun 02:00-05:00 ${zone}; UTC if it names no zone</span>
-        <input name="window" required defaultValue=${was.window} autocomplete="off" /></label>
+      <label><span><b>Window</b>: such as Sun 02:00-05:00; in ${zone} if it names no zone</span>
+        <input name="window" required defaultValue=${storedWindow(was.window)} autocomplete="off" /></label>
     </fieldset>
     <${OptionFields} names=${fields} choice=${choice} />
   <//>`;

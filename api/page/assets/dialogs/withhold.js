@@ -1,4 +1,5 @@
 // The dialogs that withhold a version, and allow it again.
+import { confirming } from "../confirm.js";
 import { html, useState } from "../html.js";
 import { Pending, Question } from "../parts/question.js";
 import { useOnce } from "../read.js";
@@ -24,8 +25,9 @@ export function Withhold({ desk, close, name, version }) {
   <//>`;
 }
 
-function allow(sender, { package: name, version }) {
-  return sender.send("DELETE", `${path}?${new URLSearchParams({ package: name, ...(version && { version }) })}`);
+function allow(sender, { package: name, version, confirm }) {
+  const query = new URLSearchParams({ package: name, ...(version && { version }) });
+  return sender.send("DELETE", `${path}?${query}`, undefined, confirming(confirm));
 }
 
 export function Allow({ desk, close, entry }) {
@@ -47,9 +49,10 @@ export function PartSuspects({ desk, close, run }) {
     if (bad.length === 0) throw new Error("Mark at least one update as bad.");
     const warnings = []; // shown at the end, since they take the place of this dialog
     for (const entry of suspects.filter((one) => !bad.includes(sourceOf(one)))) {
-      const answer = await allow(desk.session.client, entry).finally(desk.changed)
-        .catch((error) => error.status === 404 || Promise.reject(error)); // it went with another binary
-      warnings.push(...(answer?.warnings ?? []));
+      const left = await desk.session.client.get(`${path}?consistent=true`);
+      if (!left.some((one) => nameOf(one) === nameOf(entry))) continue; // it went with another binary
+      const answer = await allow(desk.session.client, entry).finally(desk.changed);
+      warnings.push(...(answer.warnings ?? []));
     }
     desk.warn(warnings);
   };

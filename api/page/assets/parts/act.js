@@ -2,9 +2,10 @@
 import { html, useState } from "../html.js";
 import { Question } from "./question.js";
 
-// run is called with the dialog's form fields, which are the children.
-export function Act({ label, title, danger, run, children }) {
-  const [asks, ask] = useState(false);
-  return html`<button class=${danger ? "danger" : ""} onClick=${() => ask(true)}>${label}</button>
-    ${asks && html`<${Question} title=${title} confirm=${label} danger=${danger} run=${run} close=${() => ask(false)}>${children}<//>`}`;
+// run is called with the dialog's form fields, which are the children. The dialog keeps the words and the request that it had
+// when it was opened, also while the view reads newer ones.
+export function Act({ label, ...question }) {
+  const [asked, ask] = useState(null);
+  return html`<button class=${question.danger ? "danger" : ""} onClick=${() => ask(question)}>${label}</button>
+    ${asked && html`<${Question} ...${asked} confirm=${label} close=${() => ask(null)} />`}`;
 }

@@ -1,5 +1,6 @@
 // A button for each available action, with its consequence.
 import { actionsOf } from "../actions.js";
+import { confirming } from "../confirm.js";
 import { useDesk } from "../desk.js";
 import { HostRun } from "../dialogs/host_run.js";
 import { html, useState } from "../html.js";
@@ -18,8 +19,9 @@ export function Actions({ upgrade, session, report, start }) {
   const actions = session.may("operator") ? actionsOf(upgrade).filter(({ id }) => id !== "start" || (start !== "pending" && !offline)) : [];
   if (actions.length === 0 && !asked) return null;
   const run = (form) => {
-    const { method, path, body, options, archive } = asked;
-    return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, { "X-Theseus-Upgrade": archive });
+    const { method, path, body, options, archive, state } = asked;
+    const headers = { "X-Theseus-Upgrade": archive, ...confirming(state) };
+    return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, headers);
   };
   return html`<section class="actions" aria-label="Actions">
     ${offline && html`<button class="action main" onClick=${() => open(HostRun, { noun: "patch", archive: upgrade.archive })}><b>Plan the offline patch</b><span>Shows what each host would install. The patch is started from there.</span></button>`}

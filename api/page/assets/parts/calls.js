@@ -7,8 +7,9 @@ import { Icon } from "./icon.js";
 import { Prose } from "./prose.js";
 import { Some } from "./some.js";
 
-export function Calls({ calls, peers, desk }) {
-  const rows = calls.map((call) => html`<${Call} key=${call.key} call=${call} buttons=${buttonsOf(call, peers)} desk=${desk} />`);
+export function Calls({ calls, states, peers, desk }) {
+  const rows = calls.map((call) => html`<${Call} key=${call.key} call=${call} buttons=${buttonsOf(call, peers, states)}
+    desk=${desk} />`);
   return rows.length > 0 && html`<section class="panel needs" aria-label="Needs you"><${Some} items=${rows} most=${6} /></section>`;
 }
 

@@ -20,6 +20,7 @@ export function Frame({ session, seen, views, at, children }) {
     </nav>`)}
     ${seen.lost && seen.peers && html`<${Lost} seen=${seen} />`}
     ${seen.served !== seen.info?.version && seen.upgrade?.status !== "working" && html`<p class="notice" role="status">This page is of ${seen.served}, and ${seen.info.server_hostname} runs ${seen.info.version}. <button onClick=${() => location.reload()}>Reload it</button></p>`}
+    ${session.promoted && html`<p class="notice" role="status">Your role is now ${session.promoted}. Log in again to use it.</p>`}
     <main id="main" ref=${main} tabindex="-1">${children}</main>`;
 }
 

@@ -1,4 +1,5 @@
 // A host's maintenance, and the buttons that begin and end it.
+import { confirming, stateOf } from "../confirm.js";
 import { pathOf } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
@@ -37,13 +38,16 @@ export function Enter({ name, down, session, done }) {
 }
 
 export function Exit({ name, maintenance, session, done }) {
-  return html`<${Act} label="Put ${name} back" title="End the maintenance of ${name}?" run=${() => session.client.send("DELETE", pathOf(name, "maintenance")).then(done)}>
+  const shown = confirming(stateOf("host", name, maintenance.ID));
+  const run = () => session.client.send("DELETE", pathOf(name, "maintenance"), undefined, shown).then(done);
+  return html`<${Act} label="Put ${name} back" title="End the maintenance of ${name}?" run=${run}>
     <p>${maintenance.By} began it: ${maintenance.Reason}</p><p>The host starts its services, and is back in service once it is healthy.</p>
   <//>`;
 }
 
-export function GiveUp({ name, inTurn, session, done }) {
-  return html`<${Act} label="Give up ${name}" title="Stop waiting for ${name}?" danger run=${() => session.client.send("POST", pathOf(name, "give-up")).then(done)}>
+export function GiveUp({ name, inTurn, state, session, done }) {
+  const run = () => session.client.send("POST", pathOf(name, "give-up"), undefined, confirming(state)).then(done);
+  return html`<${Act} label="Give up ${name}" title="Stop waiting for ${name}?" danger run=${run}>
     <p>${inTurn ? "Its turn ends, and the run fails." : "Its maintenance ends without a health check."} Until it is healthy, the host counts as down. <b>It cannot be undone.</b></p>
   <//>`;
 }

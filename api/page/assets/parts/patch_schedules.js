@@ -6,6 +6,7 @@ import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { describeOptions, scheduleTitle, switches } from "../options.js";
 import { useRead } from "../read.js";
+import { storedWindow } from "../windows.js";
 import { Icon } from "./icon.js";
 import { Panel } from "./panel.js";
 import { Prose } from "./prose.js";
@@ -32,10 +33,11 @@ function PatchSchedule({ schedule, desk }) {
     ...(last ? [["Last", html`<${Moment} at=${last.at} />, ${result}`]] : []),
   ];
   return html`<li>
-    <p><b>${name && `${name}: `}${window}</b> <small>set by ${by}</small></p>
+    <p><b>${name && `${name}: `}${storedWindow(window)}</b> <small>set by ${by}</small></p>
     <${Open} desk=${desk} label="Edit" of=${title} look="small" dialog=${SetSchedule} name=${name} />
     <${Open} desk=${desk} label="Remove" of=${title} look="small" dialog=${Request} title="Remove ${title}?" danger method="DELETE"
-      path="hosts/schedule${name && `?name=${name}`}" text="A patch that it has started continues, and any approvals count for no later run. For a break, set a blackout instead." />
+      path="hosts/schedule${name && `?name=${name}`}" state=${schedule.confirm}
+      text="A patch that it has started continues, and any approvals count for no later run. For a break, set a blackout instead." />
     <dl class="schedule">${facts.map(([term, text]) => html`<dt>${term}</dt><dd>${text}</dd>`)}</dl>
   </li>`;
 }

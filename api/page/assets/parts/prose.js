@@ -3,7 +3,7 @@ import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment, momentText } from "../moment.js";
 
-const special = /(`[^`]+`|\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z| UTC)|sha256:[0-9a-f]{64})/;
+const special = /(`[^`]+`|\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z| UTC|[+-]\d\d:\d\d)|sha256:[0-9a-f]{64})/;
 
 // A plain message may quote a reason or an alert's labels, so nothing in it is set as a command.
 export function Prose({ text, plain }) {

@@ -1,6 +1,7 @@
 // One of several open runs, with its own buttons and a time line.
 import { actionsOf } from "../actions.js";
 import { hasTurn, wordFor } from "../cluster.js";
+import { confirming } from "../confirm.js";
 import { Open } from "../desk.js";
 import { Approve } from "../dialogs/approve.js";
 import { shortID } from "../hosts.js";
@@ -53,7 +54,7 @@ function Standing({ run, params, call, session }) {
   return !call && html`<p><${Prose} plain text=${run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>`;
 }
 
-const verbs = { pause: ["Pause", "pause"], resume: ["Resume", "resume"], start: ["Repeat", "resume"], unstage: ["Stop", "stop"] };
+const verbs = { pause: ["Pause", "pause"], resume: ["Resume", "resume"], start: ["Resume", "resume"], unstage: ["Stop", "stop"] };
 
 // A package is started, completed and rolled back in the view that shows it.
 function Buttons({ run, params, title, desk }) {
@@ -66,10 +67,10 @@ function Buttons({ run, params, title, desk }) {
     ${isPatch && (approves || run.State === "baking") && html`<${Approval} run=${run} desk=${desk} />`}
     ${isPatch && (run.Done > 0 || run.Status === "failed") && html`<${UndoRun} id=${run.ID} desk=${desk} />`}
     ${params.nodes.filter((row) => row.overdue).map(({ name }) => html`
-      <${GiveUp} key=${name} name=${name} inTurn session=${session} done=${changed} />`)}
-    ${actions.map(({ id, text, danger }) => {
+      <${GiveUp} key=${name} name=${name} inTurn state=${params.confirm?.[`host/${name}`]} session=${session} done=${changed} />`)}
+    ${actions.map(({ id, text, danger, state }) => {
       const [label, verb] = verbs[id];
-      const send = () => session.client.send("POST", `runs/${params.id}/${verb}`).then(changed);
+      const send = () => session.client.send("POST", `runs/${params.id}/${verb}`, undefined, confirming(state)).then(changed);
       return html`<${Act} key=${id} label=${label} title="${label} the ${title}?" danger=${danger} run=${send}><p>${text}</p><//>`;
     })}
     ${ofPackage && html`<a href="#/upgrade">Open the upgrade</a>`}

@@ -1,6 +1,8 @@
 // The options for starting an upgrade.
 import { html } from "../html.js";
+import { zone } from "../moment.js";
 import { ofService } from "../services.js";
+import { typedWindow } from "../windows.js";
 
 // StartOptions lets the operator accept a check's soft findings, by name.
 export function StartOptions({ report, upgrade }) {
@@ -17,7 +19,8 @@ export function StartOptions({ report, upgrade }) {
     </select></label>
     <label>Each ${unit} has to stay healthy on the new version for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
     <label>Start later, at<input type="datetime-local" name="at" /></label>
-    <label>Upgrade ${unit}s only in this window, such as Mon-Fri 22:00-04:00 Europe/Berlin<input name="window" placeholder="any time" /></label>
+    <label>Upgrade ${unit}s only in this window, such as Mon-Fri 22:00-04:00; in ${zone} if it names no zone
+      <input name="window" placeholder="any time" /></label>
   </fieldset>`;
 }
 
@@ -45,6 +48,7 @@ export function optionsIn(form) {
   for (const name of ["onFailure", "probation", "window", "on"]) {
     if (form.get(name)) options[name] = form.get(name);
   }
+  if (options.window) options.window = typedWindow(options.window);
   if (at) options.at = new Date(at).toISOString();
   if (end === "hold") options.hold = true;
   else if (end) options.soak = end;

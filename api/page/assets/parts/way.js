@@ -64,7 +64,7 @@ function Stage({ name, updates, entries, known, desk }) {
 
 const Names = ({ names }) => html`<span title=${names.join(", ")}>${few(names)}</span>`;
 
-// Batch shows updates that have the same state, run and arrival. A reason that they share is said once.
+// Batch shows updates that have the same state, run and arrival. A reason or hosts that they share are named once.
 function Batch({ updates, desk }) {
   const { state, run } = updates[0];
   const bad = ["no-first", "ill", "unavailable"].includes(state);
@@ -72,13 +72,15 @@ function Batch({ updates, desk }) {
   const shared = updates.every(({ shown }) => shown === updates[0].shown);
   const installed = namesIn(updates, "installed");
   const versions = Map.groupBy(updates.toSorted((a, b) => !a.security - !b.security), versionOf);
-  const rows = [...versions].map(([key, same]) => html`<${Update} key=${key} same=${same} explained=${shared} desk=${desk} />`);
+  const sameHosts = distinct([...versions.values()].map((same) => `${namesIn(same, "installed")} ${namesIn(same, "hosts")}`)).length === 1;
+  const rows = [...versions].map(([key, same]) => html`
+    <${Update} key=${key} same=${same} explained=${shared} placed=${sameHosts} desk=${desk} />`);
   return html`<li class=${bad ? "bad" : ""}>
     ${state === "baking" && run && arrives && html`<${BakeEnd} run=${run} desk=${desk} />`}
     ${shared && html`<p><${Prose} plain text=${updates[0].shown ?? updates[0].why ?? ""} /></p>`}
     <dl>
-      ${installed.length > 0 && html`<dt>on</dt><dd><${Names} names=${installed} /></dd>`}
-      <dt>for</dt><dd><${Names} names=${namesIn(updates, "hosts")} /></dd>
+      ${sameHosts && installed.length > 0 && html`<dt>on</dt><dd><${Names} names=${installed} /></dd>`}
+      ${sameHosts && html`<dt>for</dt><dd><${Names} names=${namesIn(updates, "hosts")} /></dd>`}
       ${arrives && html`<dt>earliest</dt><dd><${Moment} at=${arrives} /></dd>`}
     </dl>
     <${Some} items=${rows} most=${3} look="versions" />
@@ -93,13 +95,16 @@ function BakeEnd({ run, desk }) {
 }
 
 // Update shows one version, which the members list once for each platform and reason.
-function Update({ same, explained, desk }) {
+function Update({ same, explained, placed, desk }) {
   const { source, version, security, state } = same[0];
+  const installed = namesIn(same, "installed");
   return html`<li>
     <p title="${namesIn(same, "packages").join(", ")} for ${namesIn(same, "hosts").join(", ")}">
       <b>${source}</b>${security && html` <mark>security</mark>`} <small>${version}</small></p>
     ${state !== "withheld" && html`<${Open} desk=${desk} label="Withhold" of=${source} look="small" dialog=${Withhold}
       name=${source} version=${version} />`}
+    ${!placed && html`<p class="work">${installed.length > 0 && html`on <${Names} names=${installed} />; `}
+      for <${Names} names=${namesIn(same, "hosts")} /></p>`}
     ${!explained && html`<p class="work"><${Prose} plain text=${namesIn(same, "shown").join("; ")} /></p>`}
   </li>`;
 }

@@ -41,6 +41,7 @@ function Blackout({ blackout, desk }) {
       <p class="work">on ${scopeOf(blackout)}, by ${by}${reason && `: ${reason}`}</p></div>
     <${Open} desk=${desk} label="Edit" of=${title} look="small" dialog=${SetBlackout} was=${blackout} />
     <${Open} desk=${desk} label="Remove" of=${title} look="small" dialog=${Request} title="Remove ${title}?" danger
-      method="DELETE" path=${blackoutPath(name)} text="A run that waits for it goes on, at once if its window is open." />
+      method="DELETE" path=${blackoutPath(name)} state=${blackout.confirm}
+      text="A run that waits for it goes on, at once if its window is open." />
   </li>`;
 }

@@ -1,4 +1,5 @@
 // The members' hosts: their updates, their need for restarts and reboots, and the patch schedule.
+import { stateOf } from "../confirm.js";
 import { Open, useDesk } from "../desk.js";
 import { HostRun } from "../dialogs/host_run.js";
 import { Label } from "../dialogs/label.js";
@@ -28,13 +29,14 @@ export function Hosts({ seen, session }) {
     const about = { name: host.Name, session, done: read.again };
     const inTurn = upgrade?.nodes.some((row) => row.name === host.Name && row.overdue);
     const overdue = inTurn || (host.Offline && host.Maintenance?.Step === "exiting");
+    const state = inTurn ? upgrade.confirm?.[`host/${host.Name}`] : stateOf("host", host.Name, host.Maintenance?.ID);
     const down = hosts.filter((other) => other.Offline && other !== host).map((other) => other.Name);
     return html`
       ${mayRun && host.Enabled && !host.Maintenance && html`
         <${Open} desk=${desk} label="Reboot ${host.Name}" dialog=${HostRun} noun="reboot" only=${host.Name} />`}
       ${!host.Maintenance && (!busy || upgrade.status !== "working" || upgrade.paused) && html`<${Enter} ...${about} down=${down} />`}
       ${host.Maintenance && host.Maintenance.Step !== "exiting" && html`<${Exit} ...${about} maintenance=${host.Maintenance} />`}
-      ${overdue && html`<${GiveUp} ...${about} inTurn=${inTurn} />`}`;
+      ${overdue && html`<${GiveUp} ...${about} inTurn=${inTurn} state=${state} />`}`;
   };
   const columns = [
     ["Host", (host) => html`<b>${host.Name}</b><p class="work">${host.Kernel}</p>

@@ -1,3 +1,4 @@
+import { confirming, stateOf } from "../confirm.js";
 import { html, useEffect, useRef, useState } from "../html.js";
 import { Moment } from "../moment.js";
 import { Act } from "../parts/act.js";
@@ -14,9 +15,10 @@ export function Notifications({ session }) {
   const path = (name) => `notifications/${encodeURIComponent(name)}`;
   const add = async (form) => {
     const name = form.get("name").trim();
-    const taken = (await client.get("notifications?consistent=true")).some((one) => one.name === name); // PUT would replace it
+    const taken = (await client.get("notifications")).some((one) => one.name === name);
     if (taken) throw new Error(`There is a receiver ${name} already: choose another name, or delete that one first.`);
-    const made = await client.send("PUT", path(name), { url: form.get("url").trim(), events: form.getAll("events") });
+    const isNew = confirming(stateOf("receiver", name, "none")); // or the request would replace it
+    const made = await client.send("PUT", path(name), { url: form.get("url").trim(), events: form.getAll("events") }, isNew);
     if (made.secret) setKey(made);
     receivers.again();
   };

@@ -43,7 +43,7 @@ export function Ship({ seen, session, uploads, status, desk }) {
   return html`
     <${Headline} seen=${seen} members=${members} session=${session} calls=${calls?.length} called=${repeating} />
     ${inUse(status.data) && html`${!upgrade?.hosts && html`<${Patching} read=${status} />`}
-      <${Calls} calls=${calls} peers=${seen.peers} desk=${desk} />`}
+      <${Calls} states=${status.data?.confirm} calls=${calls} peers=${seen.peers} desk=${desk} />`}
     <${Hull} seen=${seen} members=${members} />
     ${others.length > 0 && html`<p class="note"><a href="#/estate">${counted(others.length, "other open run")}</a>: ${
       others.map((run) => `${run.Title} (${run.State})`).join(", ")}</p>`}

@@ -35,7 +35,7 @@ export function Updates({ seen, session, status, desk }) {
       </div>
     </header>
     <${Unknown} what="calls" read=${status} />
-    <${Calls} calls=${calls} peers=${seen.peers} desk=${desk} />
+    <${Calls} calls=${calls} states=${status.data.confirm} peers=${seen.peers} desk=${desk} />
     <${Notices} seen=${seen} session=${session} alerts=${alerted ? [] : (alerts.data ?? [])} />
     <${Way} desk=${desk} news=${news} />
     <${Unknown} what="open runs" read=${runs} />

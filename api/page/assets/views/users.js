@@ -1,3 +1,4 @@
+import { confirming, stateOf } from "../confirm.js";
 import { html } from "../html.js";
 import { Act } from "../parts/act.js";
 import { List } from "../parts/list.js";
@@ -10,13 +11,15 @@ export function Users({ seen, session }) {
   const { client } = session;
   const path = (user) => `users/${encodeURIComponent(user.Name)}`;
   const create = (form) => client.send("POST", "users", { Name: form.get("name"), Roles: [form.get("role")], Password: form.get("password") }).then(users.again);
+  const change = (method, user, body) =>
+    client.send(method, path(user), body, confirming(stateOf("user", user.Name, user.Roles[0]))).then(users.again);
   const columns = [
     ["Name", (user) => html`<b>${user.Name}</b>`],
     ["Role", (user) => user.Roles.join(", ")],
     ["", (user) => html`
-      <${Act} label="Change role" title="Give ${user.Name} another role?" run=${(form) => client.send("PUT", path(user), { Name: user.Name, Roles: [form.get("role")] }).then(users.again)}><${Role} role=${user.Roles[0]} /><//>
+      <${Act} label="Change role" title="Give ${user.Name} another role?" run=${(form) => change("PUT", user, { Name: user.Name, Roles: [form.get("role")] })}><${Role} role=${user.Roles[0]} /><//>
       <${Act} label="Set password" title="Set the password of ${user.Name}?" run=${(form) => client.send("PUT", `${path(user)}/password`, { Password: form.get("password") })}><p>All of the user's tokens and dashboard sessions are revoked.</p><${Password} /><//>
-      <${Act} label="Delete" title="Delete ${user.Name}?" danger run=${() => client.send("DELETE", path(user)).then(users.again)}><p>The user's tokens are revoked too.</p><//>`],
+      <${Act} label="Delete" title="Delete ${user.Name}?" danger run=${() => change("DELETE", user)}><p>The user's tokens are revoked too.</p><//>`],
   ];
   return html`<${List} title="Users" note="Viewers can read, operators can upgrade, and admins can manage users and members." read=${users} rows=${users.data} columns=${columns}>
     <${Act} label="Add a user" title="Add a user" run=${create}><fieldset><label>Name<input name="name" required autocomplete="off" /></label><${Role} role="viewer" /><${Password} /></fieldset><//>
