@@ -28,8 +28,11 @@ func (s *Service) Patching(now time.Time) (model.Patching, error) {
 
 // Calls returns the reasons why patching needs a person, the most urgent first.
 func (s *Service) Calls(now time.Time) ([]model.OperatorCall, error) {
-	o, err := s.Patching(now)
-	return o.Calls, err
+	f, err := s.readFacts(now)
+	if err != nil {
+		return nil, err
+	}
+	return f.patching().Calls, nil
 }
 
 func (f facts) patching() model.Patching {
