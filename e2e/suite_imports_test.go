@@ -114,7 +114,7 @@ var mayNameKinds = []string{
 	// Stored commands.
 	"model/", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
 	"store/fsm/blame.go", "store/fsm/blame_level10.go", "internal/estate/received/", "store/fsm/schedule_progress.go",
-	"store/fsm/proven_level10.go", "store/fsm/run_amend.go", "store/fsm/approval.go",
+	"store/fsm/proven_level10.go", "store/fsm/run_amend.go", "store/fsm/approval.go", "store/fsm/patch_result.go",
 	// What blackouts, alerts and approvals mean for a patch and for its undo.
 	"internal/estate/hold/hold.go", "upgrader/start/holds.go",
 	// A rig of tests.

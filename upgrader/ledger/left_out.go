@@ -3,7 +3,7 @@ package ledger
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -11,7 +11,7 @@ import (
 // ReadLeftOut returns the reasons for the updates that a run has left out, as they were at its end. It returns none for
 // a run that is still open to change. The run may be nil.
 func ReadLeftOut(v *fsm.View, up *model.Upgrade) (model.LeftOutReasons, error) {
-	if !hostrun.Is(up) || up.Ended == "" {
+	if !kind.Of(up).TakesHost || up.Ended == "" {
 		return model.LeftOutReasons{}, nil
 	}
 	if up.Result != nil && up.Result.LeftOut != nil {

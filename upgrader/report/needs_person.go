@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -42,7 +41,8 @@ func WithAlarms(p ledger.Picture, records ledger.Records, calls func(time.Time) 
 	if p.Troubles, err = fsm.Read(records, (*fsm.View).Troubles); err != nil {
 		return p, err
 	}
-	if calls != nil && slices.ContainsFunc(runs, hostrun.Is) {
+	ofHosts := func(up *model.Upgrade) bool { return kind.Of(up).TakesHost }
+	if calls != nil && slices.ContainsFunc(runs, ofHosts) {
 		p.Calls, err = calls(time.Now())
 	}
 	return p, err

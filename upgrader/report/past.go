@@ -1,11 +1,7 @@
 package report
 
 import (
-	"cmp"
-	"slices"
-
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -58,56 +54,11 @@ func namesOnly(members map[string]model.Member) map[string]model.Member {
 	return names
 }
 
-// takenBack returns the mark of a patch that later undos among p.Past have taken back, or nil. An undo is newer than its
-// patch, so the history has it for as long.
+// takenBack returns the mark of a patch that an undo among p.Past has taken back, or nil.
 func takenBack(p ledger.Picture, patch *model.Upgrade) *model.TakenBack {
-	if !hostrun.Updates(patch) {
-		return nil
+	mark := received.TakenBack(patch, p.Past)
+	if mark != nil {
+		mark.Hosts = shownNames(p, mark.Hosts)
 	}
-	mark := model.TakenBack{Whole: true}
-	var hosts []string
-	for _, row := range patch.Members {
-		installed := slices.Concat(patch.Kept[row.ID].Packages, hostrun.Installed(row))
-		if len(installed) == 0 {
-			continue
-		}
-		undo := firstUndo(p.Past, row, installed)
-		if undo == nil {
-			mark.Whole = false
-			continue
-		}
-		hosts = append(hosts, row.ID)
-		if at := undo.Member(row.ID).Since; at > mark.At {
-			mark.Run = undo.ID
-			mark.By = cmp.Or(undo.StartedBy, undo.By)
-			mark.At = at
-		}
-	}
-	if len(hosts) == 0 {
-		return nil
-	}
-	mark.Hosts = shownNames(p, hosts)
-	return &mark
-}
-
-// firstUndo returns the first run after a host's turn that has taken one of its updates back, or nil. history has the newest
-// run first.
-func firstUndo(history []model.Upgrade, turn model.Progress, installed []model.PackageChange) *model.Upgrade {
-	for i := range slices.Backward(history) {
-		undo := &history[i]
-		if !kind.Of(undo).TakesHost || !undo.Archive.Hosts.Undo {
-			continue
-		}
-		row := undo.Member(turn.ID)
-		if row == nil || row.Step != model.StepDone || row.Host == nil || row.Claimed < turn.Claimed {
-			continue
-		}
-		for _, gone := range hostrun.Withdrawn(row.Host.Packages) {
-			same := func(one model.PackageChange) bool { return one.Name == gone.Name && one.To == gone.To }
-			if slices.ContainsFunc(installed, same) {
-				return undo
-			}
-		}
-	}
-	return nil
+	return mark
 }
