@@ -28,7 +28,7 @@ func Survey(ctx context.Context, s model.AlertServer, query string) (b Backing, 
 	if err != nil && !errors.Is(err, ErrQuery) { // a proxy may allow only some queries
 		return b, err
 	}
-	b.Targets = slices.Contains(targets, "{}") // a count has no labels
+	b.Targets = slices.Contains(targets, "{}")                     // a count has no labels
 	if itself, err := isPrometheus(ctx, s); itself || err != nil { // the rules that it lists are its own
 		return b, err
 	}
