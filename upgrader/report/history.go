@@ -92,6 +92,9 @@ func HistoryItem(v *fsm.View, id string) (PastUpgrade, error) {
 	if p.Past, err = v.History(); err != nil {
 		return PastUpgrade{}, err
 	}
+	if p.LeftDown, err = v.LeftDown(); err != nil {
+		return PastUpgrade{}, err
+	}
 	if p.LeftOut, err = ledger.ReadLeftOut(v, &u); err != nil {
 		return PastUpgrade{}, err
 	}

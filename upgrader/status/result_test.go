@@ -152,6 +152,7 @@ func TestLeftDown_LastsUntilRepair(t *testing.T) {
 	if len(down) != 1 || down[0].Member != "n1" || down[0].Run != "p" {
 		t.Errorf("left down: %+v", down)
 	}
+	wantText(t, p.past("p").Summary, "Needs you: yes")
 	p.reports("n1", true)
 	p.reports("n1", false)
 	if down := testrecords.Read(p.Records, (*fsm.View).LeftDown); len(down) > 0 {
