@@ -26,6 +26,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
 	u.ScheduledTry, u.Bake = 0, nil
 	u.Lost = nil
+	u.StartedBy, u.Result, u.Kept = "", nil, nil
 	u.Deferred, u.DataCheck, u.Outage = nil, nil, nil
 	u.Options.NoOutage = false
 	u.Withheld = nil
