@@ -144,6 +144,9 @@ func historyRestored(t *testing.T, c *lab.Cluster) {
 			for j := range all[i].Members { // these fields depend on the names of the current members
 				all[i].Members[j].Name, all[i].Members[j].Steps = "", nil
 			}
+			for _, group := range all[i].Summary.Hosts {
+				clear(group.Hosts)
+			}
 		}
 		return all
 	}
