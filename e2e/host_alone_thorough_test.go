@@ -88,7 +88,7 @@ func toolDeb(version string) lab.Deb { return lab.Deb{Name: "tool", Version: ver
 func TestStock_LeftAlone(t *testing.T) {
 	t.Parallel()
 	needs.Root(t)
-	root := must[string](t)(builder.StockRoot(testContext(t)))
+	root := must[string](t)(builder.StockRoot(installContext(t)))
 	l := &scheduledLab{hostLab: bootRoot(t, root, 6), options: "--first env=staging --bake 20s --parallel 10 --probation 1s --deadline 2m"}
 	e := must[*lab.EtcdEstate](t)(l.InstallEtcdEstate(testContext(t), root, binaries(t, v100)))
 	l.apt, l.api, l.password = e.Apt, e.Admin, e.Password

@@ -64,7 +64,7 @@ func (l hostLab) withMembers(build lab.Build) hostLab {
 func bootEmptyHosts(t *testing.T, hosts int) hostLab {
 	t.Helper()
 	needs.Root(t)
-	return bootRoot(t, must[string](t)(builder.HostRoot(testContext(t))), hosts)
+	return bootRoot(t, must[string](t)(builder.HostRoot(installContext(t))), hosts)
 }
 
 func bootRoot(t *testing.T, root string, hosts int) hostLab {

@@ -17,7 +17,7 @@ type patroniLab struct {
 func newPatroniLab(t *testing.T, root func(context.Context) (string, error)) patroniLab {
 	t.Helper()
 	needs.Root(t)
-	l := bootRoot(t, must[string](t)(root(testContext(t))), 3).withMembers(v100)
+	l := bootRoot(t, must[string](t)(root(installContext(t))), 3).withMembers(v100)
 	stack := must[*lab.PatroniStack](t)(l.StartPatroni(testContext(t), lab.PatientTimers))
 	l.apt = stack.Apt
 	check(t, stack.Register(testContext(t), l.api))

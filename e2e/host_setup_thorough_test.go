@@ -41,7 +41,7 @@ const wipeMember = "systemctl stop theseusd; find /var/lib/theseus -mindepth 1 -
 func TestHosts_WithheldFromUnattendedUpgrades(t *testing.T) {
 	t.Parallel()
 	needs.Root(t)
-	l := bootRoot(t, must[string](t)(builder.StockRoot(testContext(t))), 1).withMembers(v100)
+	l := bootRoot(t, must[string](t)(builder.StockRoot(installContext(t))), 1).withMembers(v100)
 	h := l.Hosts[0]
 	l.on(h, "V=1\n"+offerIdler+installIdler+"theseus host enable\nV=2\n"+offerIdler)
 	const pins = "/etc/apt/preferences.d/00-theseus-withheld"
@@ -62,7 +62,7 @@ func TestHosts_WithheldFromUnattendedUpgrades(t *testing.T) {
 func TestHosts_SetUpLasts(t *testing.T) {
 	t.Parallel()
 	needs.Root(t)
-	l := bootRoot(t, must[string](t)(builder.StockRoot(testContext(t))), 3).withMembers(v100)
+	l := bootRoot(t, must[string](t)(builder.StockRoot(installContext(t))), 3).withMembers(v100)
 	n1, n2, n3 := l.Hosts[0], l.Hosts[1], l.Hosts[2]
 	l.on(n1, "V=1\n"+offerIdler+installIdler)
 	const settings = "apt-config dump | sha256sum"

@@ -26,7 +26,7 @@ type stockLab struct {
 func newStockLab(t *testing.T, packages ...string) stockLab {
 	t.Helper()
 	needs.Root(t)
-	root := must[string](t)(builder.StockRoot(testContext(t)))
+	root := must[string](t)(builder.StockRoot(installContext(t)))
 	l, ctx := bootRoot(t, root, 3).withMembers(v100), testContext(t)
 	l.apt = l.NewSecurityRepository()
 	must[lab.DebianPatch](t)(l.InstallDebian(ctx, root, l.apt, append(packages, "etcd-server"), nil))

@@ -68,7 +68,7 @@ func TestWalk_UndoWithAllInstancesDown(t *testing.T) {
 func TestWalk_DemoHosts(t *testing.T) {
 	t.Parallel()
 	needs.Root(t)
-	must[string](t)(builder.HostRoot(testContext(t))) // so that the demo does not install it beside another test
+	must[string](t)(builder.HostRoot(installContext(t))) // so that the demo does not install it beside another test
 	program := filepath.Join(t.TempDir(), "demo")
 	must[string](t)(lab.Output(testContext(t), builder.Root(), nil, "go", "build", "-o", program, "./e2e/demo/hosts"))
 	demo := exec.Command(program)

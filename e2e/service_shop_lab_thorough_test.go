@@ -29,7 +29,7 @@ type shopWriter struct {
 func bootShop(t *testing.T) shopLab {
 	t.Helper()
 	needs.Root(t)
-	hosts := bootRoot(t, must[string](t)(builder.ShopRoot(testContext(t))), 4)
+	hosts := bootRoot(t, must[string](t)(builder.ShopRoot(installContext(t))), 4)
 	shop := must[*lab.Shop](t)(lab.NewShop(builder, hosts.Network))
 	hosts.Network = shop.Network
 	l := shopLab{hostLab: hosts.withMembers(v100), shop: shop, writers: new([]shopWriter)}

@@ -75,6 +75,18 @@ func testContext(t *testing.T) context.Context {
 	return ctx
 }
 
+// installTimeout bounds the first installation of a Debian root, which shares the machine with all other tests.
+const installTimeout = time.Hour
+
+// installContext is like testContext for such an installation.
+func installContext(t *testing.T) context.Context {
+	t.Helper()
+	cause := fmt.Errorf("the installation of Debian took longer than %s", installTimeout)
+	ctx, cancel := context.WithTimeoutCause(t.Context(), installTimeout, cause)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 func must[T any](t *testing.T) func(v T, err error) T {
 	return func(v T, err error) T {
 		t.Helper()
