@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -121,7 +122,7 @@ func TestRollback_OfferedOnlyIfPossible(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		offered := slices.Contains(report.Waiting(p).Choices, report.ChooseBack)
+		offered := slices.Contains(report.Waiting(p).Options, kind.ChoicesOf(p.Upgrade).Rollback)
 		verified, err := u.Verifier.Verify(t.Context())
 		if err != nil {
 			t.Fatal(err)

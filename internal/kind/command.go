@@ -26,11 +26,18 @@ func CommandFor(id, verb string) string {
 	return "theseus run " + cmp.Or(renamed[verb], verb) + " " + target.Short(id)
 }
 
+// DiscardEffect describes the stop of a run that has no package and no current step.
+const DiscardEffect = "end this run, and undo nothing"
+
 // ChoicesOf returns the commands that the status of a run offers.
 func ChoicesOf(up *model.Upgrade) spec.Choices {
 	if k := Of(up); k.HasPackage {
 		return k.Choices
 	}
 	stop := Command(up, "unstage")
-	return spec.Choices{Discard: stop, Stop: stop + ": stop after the current step", Complete: stop + ": complete it now"}
+	return spec.Choices{
+		Discard:  spec.Choice{Command: stop, Gloss: DiscardEffect},
+		Stop:     spec.Offer(stop, "stop after the current step"),
+		Complete: spec.Offer(stop, "complete it now"),
+	}
 }

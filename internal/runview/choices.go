@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -14,13 +15,8 @@ type Choice struct {
 	Effect  string `json:"effect,omitempty"`
 }
 
-// String returns the form of WaitingFor.Choices.
-func (c Choice) String() string {
-	if c.Command == "" || c.Effect == "" {
-		return c.Command + c.Effect
-	}
-	return c.Command + ": " + c.Effect
-}
+// String returns the command and its effect in one line.
+func (c Choice) String() string { return spec.Offer(c.Command, c.Effect).String() }
 
 // WithCall returns the summary with the commands of a call about its run. They come first, because each cause of a call
 // has its own safe command.
@@ -50,29 +46,12 @@ func (s Summary) WithCall(r Run, call model.OperatorCall) Summary {
 
 // choicesOf returns the choices of a run's wait. Waiting is none, because it needs no step.
 func choicesOf(r Run) (all []Choice) {
-	for _, text := range r.wait().Choices {
-		command, effect, _ := strings.Cut(text, ": ")
-		effect = cmp.Or(effect, plainEffect(command))
-		switch {
-		case text == "wait":
-		case strings.HasPrefix(text, "theseus "):
-			all = append(all, Choice{command, effect})
-		default:
-			all = append(all, Choice{Effect: text})
+	for _, c := range r.wait().Options {
+		if c != spec.Wait {
+			all = append(all, Choice{c.Command, cmp.Or(c.Effect, c.Gloss)})
 		}
 	}
 	return all
-}
-
-// plainEffect describes the commands that a wait offers without a word.
-func plainEffect(command string) string {
-	switch {
-	case strings.HasPrefix(command, "theseus jobs log "):
-		return "show its output"
-	case strings.HasPrefix(command, "theseus run stop "):
-		return "end this run, and undo nothing"
-	}
-	return ""
 }
 
 // commandsOf is like choicesOf without the advice in prose, for a summary that has its own.

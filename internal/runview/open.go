@@ -68,30 +68,6 @@ func progressText(r Run) string {
 	return r.subject() + " is under way" + count
 }
 
-// waitText describes a wait that has no typed cause.
-func waitText(w WaitingFor) string {
-	what := strings.TrimSuffix(w.What, "; blocked by: "+w.Why)
-	for _, said := range []string{"the operator", "nothing: this run has ended"} { // the summary has these in other words
-		if rest, found := strings.CutPrefix(what+"; ", said+"; "); found {
-			return sentence(strings.TrimSuffix(rest, "; "))
-		}
-	}
-	if reason, found := strings.CutPrefix(what, "the operator: "); found {
-		what = "you: " + reason
-	}
-	if what == "" {
-		return ""
-	}
-	return sentences("it waits for "+what, thenText(w))
-}
-
-func thenText(w WaitingFor) string {
-	if w.Until == "" {
-		return ""
-	}
-	return "At " + moment(w.Until) + " " + w.Then
-}
-
 // explain fills in the summary of a wait with a typed cause. It reports whether it knows the cause, which a later release may add.
 func (s *Summary) explain(r Run, c Cause) bool {
 	id := target.Short(r.ID)
@@ -195,7 +171,7 @@ func (s *Summary) offerIgnore(r Run, finding, effect string) {
 func (s *Summary) standStill(r Run) {
 	s.Choices = slices.DeleteFunc(s.Choices, func(c Choice) bool { return c.Command == kind.CommandFor(r.ID, "pause") })
 	if i := indexOf(s.Choices, kind.CommandFor(r.ID, "unstage")); i >= 0 {
-		s.Choices[i].Effect = plainEffect(s.Choices[i].Command)
+		s.Choices[i].Effect = kind.DiscardEffect
 	}
 }
 

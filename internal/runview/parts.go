@@ -1,28 +1,8 @@
 package runview
 
-import (
-	"slices"
-
-	"github.com/theseusd/theseus/model"
-)
+import "github.com/theseusd/theseus/model"
 
 // This file has the smaller parts of a Run. Package report has released types with the same names and fields.
-
-// WaitingFor describes an upgrade's current wait to users.
-type WaitingFor struct {
-	What    string   `json:"what"`
-	Since   string   `json:"since"`
-	Until   string   `json:"until,omitempty"`   // RFC 3339; for display only
-	Then    string   `json:"then,omitempty"`    // what happens at that time
-	Timeout bool     `json:"timeout,omitempty"` // true if Until is a timeout, which a normal wait does not reach
-	Why     string   `json:"why,omitempty"`     // the obstacle, which is also appended to What
-	Choices []string `json:"choices"`
-	// Confirming is set while an upgrade of services waits for its final probes, which may still fail it.
-	Confirming bool `json:"confirming,omitempty"`
-}
-
-// ForOperator reports whether the wait can end only through an operator's action.
-func (w *WaitingFor) ForOperator() bool { return !slices.Contains(w.Choices, "wait") }
 
 // Cause is a typed reason why a run does not go on, or needs a person after its end.
 type Cause struct {

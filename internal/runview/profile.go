@@ -38,6 +38,7 @@ func Decode(profile json.RawMessage) (Run, error) {
 		return Run{}, fmt.Errorf("read the state of the run: %w", err)
 	}
 	r := decoded.Params.Run
+	r.WaitingFor.addParts()
 	if r.StagedBy == "" && r.RollBack != "" { // the release that is being upgraded has only the transcript
 		r.Failure = legacy.RollbackCause(r.Transcript)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -131,7 +132,7 @@ func TestSummarize_AfterTheEnd(t *testing.T) {
 	past.Past = true
 	undoable := failedPatch("it has failed", func(*model.HostWork) {})
 	undoable.ID = "p"
-	undoable.WaitingFor = &WaitingFor{Choices: []string{"theseus run undo p"}}
+	undoable.WaitingFor = &WaitingFor{Options: []spec.Choice{spec.Offer("theseus run undo p", "")}}
 	down := Run{Status: "finished", Hosts: &model.HostRun{Patch: true}, Health: []Health{{Service: "a", Unhealthy: []string{"n1"}}}}
 	down.NeedsOperator = true
 	for want, r := range map[string]Run{

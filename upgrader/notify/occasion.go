@@ -194,9 +194,9 @@ func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
 
 // commands returns only the commands among the choices, because the other advice changes as members catch up.
 func commands(w *report.WaitingFor) (all string) {
-	for _, c := range w.Choices {
-		if strings.HasPrefix(c, "theseus ") {
-			all += " " + c
+	for _, c := range w.Options {
+		if c.Command != "" {
+			all += " " + c.String()
 		}
 	}
 	return all

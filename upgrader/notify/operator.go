@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -20,7 +21,7 @@ func announcesFault(n model.Notice, run *model.Upgrade) bool {
 	case model.NoticeFailed:
 		return run == nil || !kind.Of(run).Attention(run).Harmless
 	case model.NoticeWaiting:
-		return (&report.WaitingFor{Choices: n.About.Choices}).ForOperator()
+		return !slices.Contains(n.About.Choices, spec.Wait.String()) // a queued message has only the promised keyword
 	case model.NoticePatchNeedsOperator, model.NoticeApproval, model.NoticeMaintenance,
 		model.NoticeServiceUnhealthy, model.NoticeServiceDrift, model.NoticeBackupFailed:
 		return true

@@ -17,7 +17,7 @@ func TestRefuseRollback_LostBinary(t *testing.T) {
 	up := sample.Went(sample.Rollout(), "n1", "n2", "n3")
 	up.Phase, up.Options.Hold, up.From = model.PhaseFinished, true, "1.0.0"
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Upgrade: up, Members: sample.Upgraded("n1", "n2", "n3")}
-	if err := RefuseRollback(p); err != nil || !slices.Contains(Waiting(p).Choices, ChooseBack) {
+	if err := RefuseRollback(p); err != nil || !slices.Contains(Waiting(p).Options, chooseBack) {
 		t.Fatalf("with every binary kept: %v", err)
 	}
 	m := p.Members["n2"]
@@ -27,7 +27,7 @@ func TestRefuseRollback_LostBinary(t *testing.T) {
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "n2 has lost its previous binary: restore the file") {
 		t.Errorf("%v", err)
 	}
-	if slices.Contains(Waiting(p).Choices, ChooseBack) {
+	if slices.Contains(Waiting(p).Options, chooseBack) {
 		t.Error("a rollback is offered")
 	}
 	if issues := Issues(p); len(issues) != 1 || !strings.Contains(issues[0], "n2: cannot be rolled back: /opt/.theseusd.previous is missing") {

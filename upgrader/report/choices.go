@@ -5,25 +5,40 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/self"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The operator's choices, as commands.
-const (
-	chooseStart   = "theseus system upgrade start: continue where it stopped, once `theseus system upgrade check` finds no problems"
-	chooseAgain   = "theseus system upgrade start: upgrade to the new version again"
-	ChooseForce   = "theseus system upgrade start --force: retry this build, which failed before"
-	ChoosePause   = "theseus system upgrade pause: pause after the current step"
-	ChooseResume  = "theseus system upgrade resume"
-	ChooseBack    = self.ChooseRollback
-	chooseUnstage = "theseus system upgrade unstage"
+type choice = spec.Choice
+
+func offer(command, effect string) choice { return spec.Offer(command, effect) }
+
+const unstageCommand = "theseus system upgrade unstage"
+
+// The operator's choices for the staged package.
+var (
+	chooseStart = offer("theseus system upgrade start",
+		"continue where it stopped, once `theseus system upgrade check` finds no problems")
+	chooseAgain   = offer("theseus system upgrade start", "upgrade to the new version again")
+	chooseForce   = offer("theseus system upgrade start --force", "retry this build, which failed before")
+	choosePause   = offer("theseus system upgrade pause", "pause after the current step")
+	chooseResume  = offer("theseus system upgrade resume", "")
+	chooseBack    = self.Kind.Choices.Rollback
+	chooseUnstage = offer(unstageCommand, "")
 )
+
+// chooseLog returns the choice that shows the log of a job. args begin with its ID.
+func chooseLog(args string) choice {
+	return choice{Command: "theseus jobs log " + args, Gloss: "show its output"}
+}
+
+const givenUpEffect = "the run fails, and the host counts as down"
 
 // giveUpChoices returns the way out of a turn that never expires. The host may be down in any step, and the record
 // shows that only after rollout.ReturnLimit.
-func giveUpChoices(p ledger.Picture) []string {
+func giveUpChoices(p ledger.Picture) []choice {
 	up := p.Upgrade
 	if kind.Dispatched(up) {
 		return overdueChoices(p)
@@ -33,15 +48,15 @@ func giveUpChoices(p ledger.Picture) []string {
 	}
 	command := "theseus host give-up " + p.Members[up.Turn.Member].Name
 	if up.Wait.Unanswered && Obstructed(up) != "" {
-		return []string{command + ": the run fails, and the host counts as down"}
+		return []choice{offer(command, givenUpEffect)}
 	}
-	return []string{command + ": only if `theseus host list` shows that it does not answer, and it cannot return"}
+	return []choice{offer(command, "only if `theseus host list` shows that it does not answer, and it cannot return")}
 }
 
-func overdueChoices(p ledger.Picture) (choices []string) {
+func overdueChoices(p ledger.Picture) (choices []choice) {
 	for _, row := range p.Upgrade.Members {
 		if row.Overdue {
-			choices = append(choices, "theseus host give-up "+p.Members[row.ID].Name+": the run fails, and the host counts as down")
+			choices = append(choices, offer("theseus host give-up "+p.Members[row.ID].Name, givenUpEffect))
 		}
 	}
 	return choices
@@ -49,9 +64,9 @@ func overdueChoices(p ledger.Picture) (choices []string) {
 
 // stopRollbackChoices returns the choice that stops a rollback midway. It returns no choice if migrations may
 // have been undone, because members would stay on a version that needs the migrated data.
-func stopRollbackChoices(up *model.Upgrade) []string {
+func stopRollbackChoices(up *model.Upgrade) []choice {
 	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Undo }) {
 		return nil
 	}
-	return []string{kind.ChoicesOf(up).Stop}
+	return []choice{kind.ChoicesOf(up).Stop}
 }

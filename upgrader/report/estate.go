@@ -86,25 +86,25 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade
 	whole, first := dispatch.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
-	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole))
+	w.await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole)))
 	switch {
 	case up.Bake == nil:
 	case dispatch.AwaitsApproval(up):
-		w.What, w.Since = up.Bake.Wait.Why, up.Bake.Wait.Since
-		w.Choices[0] = "theseus run approve " + target.Short(up.ID)
+		w.Subject, w.Since = up.Bake.Wait.Why, up.Bake.Wait.Since
+		w.Options[0] = offer("theseus run approve "+target.Short(up.ID), "")
 	case up.Bake.Wait != nil:
-		w.What += ", of which " + rollout.Span((up.Bake.Passed - up.Bake.Earlier).Round(time.Second)) + " have passed"
+		w.Subject += ", of which " + rollout.Span((up.Bake.Passed - up.Bake.Earlier).Round(time.Second)) + " have passed"
 		if up.Bake.Earlier > 0 {
-			w.What += ", and " + rollout.Span(up.Bake.Earlier.Round(time.Second)) + " are waived or were done before"
+			w.Subject += ", and " + rollout.Span(up.Bake.Earlier.Round(time.Second)) + " are waived or were done before"
 		}
-		w.What += "; the bake is paused"
+		w.Subject += "; the bake is paused"
 		w.Why = up.Bake.Wait.Why
 	case up.Bake.Passed < whole:
 		w.Until = stampOf(timetext.Stored(up.Bake.At).Add(whole - up.Bake.Passed))
 		w.Then = "the other hosts follow"
 		if up.Options.RequiresApproval() {
 			w.Then += " with the approved updates"
-			w.Choices = append(w.Choices, "theseus run approve "+target.Short(up.ID)+" --dry-run: shows which are approved")
+			w.Options = append(w.Options, chooseReview(up, "shows which are approved"))
 		}
 		if up.Options.Window != "" {
 			w.Then += ", in the window " + up.Options.Window
@@ -115,9 +115,9 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 			}
 		}
 	case !schedule.Open(up.Options, time.Now()):
-		w.What = "the next window, while the first hosts bake on: " + schedule.WindowText(up.Options.Window, time.Now())
+		w.Subject = "the next window, while the first hosts bake on: " + schedule.WindowText(up.Options.Window, time.Now())
 	default:
-		w.What = "the last check of the first hosts, at the end of their bake"
+		w.Subject = "the last check of the first hosts, at the end of their bake"
 	}
 	return w
 }
@@ -134,17 +134,21 @@ func addFurtherWaits(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade
 	for i, seen := range up.Bake.Waits() {
 		if i > 0 && seen.Cause == model.BakeApproval {
-			w.What += andFor + seen.Why
-			w.Choices = append(w.Choices, "theseus run approve "+target.Short(up.ID)+" --dry-run: shows the list")
+			w.Subject += andFor + seen.Why
+			w.Options = append(w.Options, chooseReview(up, "shows the list"))
 		}
 	}
 	for _, h := range p.DueHolds(up, time.Now()) {
 		if len(h.First) == 0 { // the others are waits of the bake
-			w.What += andFor + holdText(p, h)
+			w.Subject += andFor + holdText(p, h)
 			offerIgnore(up, h, w)
 		}
 	}
 	return w
+}
+
+func chooseReview(up *model.Upgrade, effect string) choice {
+	return offer("theseus run approve "+target.Short(up.ID)+" --dry-run", effect)
 }
 
 const andFor = "; and for "
@@ -154,9 +158,9 @@ func holdText(p ledger.Picture, h hold.Hold) string {
 }
 
 func offerIgnore(up *model.Upgrade, h hold.Hold, w *WaitingFor) {
-	choice := "theseus run resume " + target.Short(up.ID) + " --ignore " + h.Finding()
-	if !slices.Contains(w.Choices, choice) {
-		w.Choices = append(w.Choices, choice)
+	ignore := offer("theseus run resume "+target.Short(up.ID)+" --ignore "+h.Finding(), "")
+	if !slices.Contains(w.Options, ignore) {
+		w.Options = append(w.Options, ignore)
 	}
 }
 
@@ -167,7 +171,7 @@ func heldWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 		reasons = append(reasons, holdText(p, h))
 		offerIgnore(p.Upgrade, h, w)
 	}
-	w.What = strings.Join(reasons, andFor)
+	w.await("", strings.Join(reasons, andFor))
 	return w
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -42,15 +43,16 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 }
 
 // catchUpChoices returns the ways to upgrade the members that a finished upgrade missed.
-func catchUpChoices(p ledger.Picture) (choices []string) {
+func catchUpChoices(p ledger.Picture) (choices []choice) {
 	up := pass.Shown(p.Upgrade)
 	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
 	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
 	if len(out) > 0 {
-		choices = append(choices, fmt.Sprintf("start or restart %s: a member that was left out is upgraded after its next start", strings.Join(out, ", ")))
+		choices = append(choices, spec.Advise("start or restart "+strings.Join(out, ", ")+
+			": a member that was left out is upgraded after its next start"))
 	}
 	if len(away) > 0 || len(out) == 0 {
-		choices = append(choices, "start the members that are down: they are upgraded automatically")
+		choices = append(choices, spec.Advise("start the members that are down: they are upgraded automatically"))
 	}
 	return choices
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -16,12 +18,12 @@ import (
 // migrationWait fills in w for an upgrade that waits for a migration.
 func migrationWait(p ledger.Picture, w *WaitingFor) {
 	up := p.Upgrade
-	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []string{ChooseBack}
+	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{chooseBack}
 	if up.Completed {
 		names, back = rollout.Unfinished(up, model.Contract, model.Task), nil
 	}
 	if up.OfServices() && !up.Completed {
-		back = []string{kind.ChoicesOf(up).Rollback}
+		back = []choice{kind.ChoicesOf(up).Rollback}
 	}
 	if p.Job.OfService() != nil && !slices.Contains(names, p.Job.Action) { // an operator repeats an earlier phase
 		names = slices.Insert(names, 0, p.Job.Action)
@@ -29,32 +31,42 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 	if rollout.OnlyMigrates(up) {
 		names, back = rollout.Unfinished(up, model.MigrationPhases()...), nil
 	}
-	choices := func(all ...string) []string { return append(all, back...) }
-	w.What = DataText(p, names)
+	choices := func(all ...choice) []choice { return append(all, back...) }
+	w.await("", DataText(p, names))
 	if rollout.HoldsWrites(up, p.Job) {
 		w.Until, w.Then = stallsAt(up, p.Job), "the migration is paused if it has made no progress, and other writes are accepted again"
 		w.Timeout = true
 	}
 	switch j := p.Job; {
 	case j.OfService() != nil && j.State == model.JobFailed:
-		w.What, w.Since = "the operator: "+w.What, j.Ended
-		w.Choices = choices("theseus jobs log "+j.ID, "theseus jobs run "+j.Action+": run it again")
+		w.For = runview.Operator
+		w.Since = j.Ended
+		w.Options = choices(chooseLog(j.ID), offer("theseus jobs run "+j.Action, "run it again"))
 	case j.OfService() != nil:
 		attemptWait(p, w, back)
 	case j != nil && j.State == model.JobFailed:
-		w.What, w.Since = "the operator: "+w.What, j.Ended
-		w.Choices = choices("theseus jobs log "+j.ID, "theseus jobs run "+j.Action+": retries it from where it stopped")
+		w.For = runview.Operator
+		w.Since = j.Ended
+		w.Options = choices(chooseLog(j.ID), chooseRetry(j))
 	case rollout.Stalled(j):
-		w.What += "; other writes are accepted again"
-		w.What, w.Since, w.Choices = "the operator: "+w.What, pausedAt(j, w.Since), choices("theseus jobs log "+j.ID, "theseus jobs resume "+j.ID+": restarts it from its last checkpoint")
+		w.Subject += "; other writes are accepted again"
+		w.For = runview.Operator
+		w.Since = pausedAt(j, w.Since)
+		w.Options = choices(chooseLog(j.ID), offer("theseus jobs resume "+j.ID, "restarts it from its last checkpoint"))
 	case j != nil && j.Migration.Paused != "":
-		w.What, w.Since, w.Choices = "the operator: "+w.What, pausedAt(j, w.Since), choices("theseus jobs resume "+j.ID)
+		w.For = runview.Operator
+		w.Since = pausedAt(j, w.Since)
+		w.Options = choices(offer("theseus jobs resume "+j.ID, ""))
 	case j != nil && up.Phase == model.PhaseFinished:
-		w.Choices = choices("wait", "theseus jobs pause "+j.ID, "theseus jobs pace "+j.ID+" --rate N")
+		w.Options = choices(spec.Wait, offer("theseus jobs pause "+j.ID, ""), offer("theseus jobs pace "+j.ID+" --rate N", ""))
 	case j == nil && rollout.GivenUp(up) && len(names) > 0:
-		w.What = "the operator: the final check found unmigrated data several times: " + w.What
-		w.Choices = choices("theseus system upgrade history", "theseus jobs run "+names[0])
+		w.await(runview.Operator, "the final check found unmigrated data several times: "+w.Subject)
+		w.Options = choices(offer("theseus system upgrade history", ""), offer("theseus jobs run "+names[0], ""))
 	}
+}
+
+func chooseRetry(j *model.Job) choice {
+	return offer("theseus jobs run "+j.Action, "retries it from where it stopped")
 }
 
 // DataText describes the named pending migrations and their progress.
@@ -113,27 +125,31 @@ func undoWait(p ledger.Picture) *WaitingFor {
 	for _, name := range up.Moved {
 		names = append(names, name+" "+jobText(j, name))
 	}
-	w.What = fmt.Sprintf("the data migrations to be undone, then every member is reverted (asked by %s): %s", up.Rollback, strings.Join(names, ", "))
-	forward := "theseus system upgrade cancel: no rollback, and the data is migrated again"
+	w.Subject = fmt.Sprintf("the data migrations to be undone, then every member is reverted (asked by %s): %s",
+		up.Rollback, strings.Join(names, ", "))
+	forward := offer("theseus system upgrade cancel", "no rollback, and the data is migrated again")
 	switch {
 	case j == nil:
-		w.Choices = []string{"wait", forward}
+		w.Options = []choice{spec.Wait, forward}
 	case j.State == model.JobFailed:
-		w.What, w.Since = "the operator: "+w.What, j.Ended
-		w.Choices = []string{"theseus jobs log " + j.ID, "theseus jobs run " + j.Action + ": retries it from where it stopped", forward}
+		w.For = runview.Operator
+		w.Since = j.Ended
+		w.Options = []choice{chooseLog(j.ID), chooseRetry(j), forward}
 	case j.Migration.Paused != "":
-		w.What, w.Since = "the operator: "+w.What, pausedAt(j, w.Since)
-		w.Choices = []string{"theseus jobs log " + j.ID, "theseus jobs resume " + j.ID, forward}
+		w.For = runview.Operator
+		w.Since = pausedAt(j, w.Since)
+		w.Options = []choice{chooseLog(j.ID), offer("theseus jobs resume "+j.ID, ""), forward}
 	default:
-		w.Choices = []string{"wait", "theseus jobs pause " + j.ID, forward}
+		w.Options = []choice{spec.Wait, offer("theseus jobs pause "+j.ID, ""), forward}
 	}
 	if rollout.HoldsWrites(up, j) {
 		w.Until, w.Then = stallsAt(up, j), "the migration is paused if it has made no progress, and other writes are accepted again"
 		w.Timeout = true
 	}
 	if up.Paused != nil {
-		w.What, w.Since = "the operator: paused by "+up.Paused.By+"; then for "+w.What, up.Paused.Since
-		w.Choices = []string{ChooseResume, forward}
+		w.await(runview.Operator, "paused by "+up.Paused.By+"; then for "+w.whom())
+		w.Since = up.Paused.Since
+		w.Options = []choice{chooseResume, forward}
 	}
 	return w
 }

@@ -3,7 +3,9 @@ package report
 import (
 	"fmt"
 
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/member/migrated"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -167,7 +169,7 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 	case staged.Phase == model.PhaseFinished && !staged.Completed:
 		return "after the completion, " + remedy
 	default:
-		return "after `" + chooseUnstage + "`, " + remedy
+		return "after `" + unstageCommand + "`, " + remedy
 	}
 	return remedy
 }
@@ -190,23 +192,23 @@ func MissedMigrationsRemedy(up *model.Upgrade) string {
 	if left := rollout.Unfinished(up, model.MigrationPhases()...); len(left) > 0 {
 		return "run its migrations in order, the next with `theseus jobs run " + left[0] + " --follow`"
 	}
-	return "they are done: delete it with `" + chooseUnstage + "`"
+	return "they are done: delete it with `" + unstageCommand + "`"
 }
 
 // missedMigrationsWait describes the wait of such a package.
 func missedMigrationsWait(p ledger.Picture) *WaitingFor {
 	up := p.Upgrade
-	w := &WaitingFor{What: "the operator: " + MissedMigrationsText(up), Since: up.Since}
+	w := &WaitingFor{For: runview.Operator, Subject: MissedMigrationsText(up), Since: up.Since}
 	left := rollout.Unfinished(up, model.MigrationPhases()...)
 	switch {
 	case p.Job != nil:
-		w.Choices = []string{"wait"}
+		w.Options = []choice{spec.Wait}
 		migrationWait(p, w)
 	case len(left) > 0:
-		w.Choices = []string{"theseus jobs run " + left[0] + " --follow"}
+		w.Options = []choice{offer("theseus jobs run "+left[0]+" --follow", "")}
 	default:
-		w.What += ", which are done"
+		w.Subject += ", which are done"
 	}
-	w.Choices = append(w.Choices, chooseUnstage)
+	w.Options = append(w.Options, chooseUnstage)
 	return w
 }

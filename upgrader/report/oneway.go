@@ -21,5 +21,5 @@ func resyncChoice(p ledger.Picture) string {
 		}
 	}
 	return fmt.Sprintf("make an empty file named resync in the data directory of %s, and restart it: it copies the other members' records, which %s can read; then %s",
-		p.Members[up.Proof.Member].Name, up.From, ChooseBack)
+		p.Members[up.Proof.Member].Name, up.From, chooseBack)
 }

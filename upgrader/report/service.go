@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -97,20 +98,21 @@ func waveText(p ledger.Picture) string {
 	return fmt.Sprintf("wave %d of %s (%s)", p.Upgrade.Turn.Wave, cmp.Or(p.Upgrade.Pass, "the observers"), rollout.Names(ids, p.Members))
 }
 
-const (
-	chooseApprove     = "theseus system upgrade complete: take the step now; after it the upgrade cannot be rolled back"
-	chooseStopAtPoint = "theseus system upgrade unstage: stop without taking the step; every host stays on the version that it runs"
+var (
+	chooseApprove     = offer("theseus system upgrade complete", "take the step now; after it the upgrade cannot be rolled back")
+	chooseStopAtPoint = offer(unstageCommand, "stop without taking the step; every host stays on the version that it runs")
 )
 
 // pointWait describes an upgrade's wait before its point of no return.
 func pointWait(p ledger.Picture) *WaitingFor {
 	up := pass.Shown(p.Upgrade)
-	w := &WaitingFor{What: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass), Since: waitBegan(up),
-		Choices: []string{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
+	w := &WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
+		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {
-		w.What = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s", rollout.Span(up.Options.Soak), rollout.PointText(up, up.Pass))
+		w.Subject = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s",
+			rollout.Span(up.Options.Soak), rollout.PointText(up, up.Pass))
 		w.Until, w.Then = pointSoaksUntil(up), "the next host takes that step"
-		w.Choices = append([]string{"wait"}, w.Choices...)
+		w.Options = append([]choice{spec.Wait}, w.Options...)
 	}
 	return w
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -87,21 +89,22 @@ func silentAttemptText(a model.Attempt) string {
 }
 
 // attemptWait completes the wait for the job of a service's migration, which has not failed.
-func attemptWait(p ledger.Picture, w *WaitingFor, back []string) {
+func attemptWait(p ledger.Picture, w *WaitingFor, back []choice) {
 	j := p.Job
-	w.Choices = append([]string{"wait", "theseus jobs log " + j.ID + " --follow"}, back...)
+	w.Options = append([]choice{spec.Wait, chooseLog(j.ID + " --follow")}, back...)
 	a := p.ServiceData.Barring(*j.OfService())
 	switch {
 	case a == nil:
 	case a.Silent != "":
-		w.What = "the operator: " + silentAttemptText(*a)
+		w.await(runview.Operator, silentAttemptText(*a))
 		w.Since, w.Why = j.Migration.Told, silentAttemptText(*a)
-		w.Choices = append([]string{"bring " + a.Host + " back: the upgrade then continues, unless a restart has ended the migration",
-			"theseus host give-up " + a.Host + ": only if that host is switched off"}, back...)
+		w.Options = append([]choice{
+			spec.Advise("bring " + a.Host + " back: the upgrade then continues, unless a restart has ended the migration"),
+			offer("theseus host give-up "+a.Host, "only if that host is switched off")}, back...)
 	case a.Job != j.ID:
-		w.What = fmt.Sprintf("the end of the earlier job %s on %s; then for %s", a.Job, a.Host, w.What)
-		w.Choices = append(w.Choices, "theseus jobs cancel "+a.Job+": kills it")
+		w.Subject = fmt.Sprintf("the end of the earlier job %s on %s; then for %s", a.Job, a.Host, w.Subject)
+		w.Options = append(w.Options, offer("theseus jobs cancel "+a.Job, "kills it"))
 	default:
-		w.What += ", on " + a.Host
+		w.Subject += ", on " + a.Host
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -43,22 +44,21 @@ func outageText(p ledger.Picture) string {
 // outageWait describes the wait of an upgrade whose outage is active.
 func outageWait(p ledger.Picture) *WaitingFor {
 	up, o := p.Upgrade, p.Upgrade.Outage
-	w := &WaitingFor{What: outageText(p), Since: o.Since, Choices: []string{"wait"}}
-	var back []string
+	w := &WaitingFor{Subject: outageText(p), Since: o.Since, Options: []choice{spec.Wait}}
+	var back []choice
 	if !o.Stage.Back() && !rollout.Resting(up) && RollbackPossible(p) && outage.Irreversible(up, p.Members) == "" {
-		back = []string{chooseUndo(p)}
+		back = []choice{chooseUndo(p)}
 	}
 	if p.Job != nil {
-		attemptWait(p, w, append([]string{"theseus jobs cancel " + p.Job.ID + ": kills it; the service then stays down"}, back...))
+		cancel := offer("theseus jobs cancel "+p.Job.ID, "kills it; the service then stays down")
+		attemptWait(p, w, append([]choice{cancel}, back...))
 		return w
 	}
-	w.Choices = append(w.Choices, back...)
+	w.Options = append(w.Options, back...)
 	w.Until, w.Then, w.Timeout = stampAfter(o.Since, rollout.Limit(up)), "the stage fails if it is still waiting", true
-	if w.Why = Obstructed(up); w.Why != "" {
-		w.What += "; blocked by: " + w.Why
-	}
+	w.Why = Obstructed(up)
 	if awaitsSilentHost(up) {
-		w.Choices[0] = "bring the host back: the outage then continues automatically"
+		w.Options[0] = spec.Advise("bring the host back: the outage then continues automatically")
 	}
 	return w
 }
@@ -112,30 +112,26 @@ func unstageWarning(up *model.Upgrade) string {
 func undoRisks(p ledger.Picture) []string { return outage.Risks(p.Upgrade, p.Members) }
 
 // chooseUndo returns the choice of a rollback, with its cost.
-func chooseUndo(p ledger.Picture) string {
+func chooseUndo(p ledger.Picture) choice {
 	up := p.Upgrade
 	if risks := undoRisks(p); len(risks) > 0 {
-		return outage.RollbackCommand(risks) + ": " + outage.UndoWarning(up, risks)
+		return offer(outage.RollbackCommand(risks), outage.UndoWarning(up, risks))
 	}
 	if up.Outage.Converted() {
-		return "theseus system upgrade rollback: the data is copied, the undo commands run, and the old version starts"
+		return offer("theseus system upgrade rollback", "the data is copied, the undo commands run, and the old version starts")
 	}
 	return kind.ChoicesOf(up).Rollback
 }
 
 // outageChoices returns the ways out of an outage that waits for an operator.
-func outageChoices(p ledger.Picture) []string {
+func outageChoices(p ledger.Picture) []choice {
 	up := p.Upgrade
-	start := "theseus system upgrade start"
-	if p.Cluster.FailedBefore(up.Archive) != "" {
-		start += " --force"
-	}
-	var all []string
+	var all []choice
 	if p.Job != nil {
-		all = append(all, "theseus jobs log "+p.Job.ID)
+		all = append(all, chooseLog(p.Job.ID))
 	}
-	all = append(all, start+": tries this package, and keeps the backup",
-		"theseus system upgrade unstage: then upgrade with a corrected package that fits the new data; every instance stays as it is")
+	all = append(all, offer(StartCommand(p.Cluster, up.Archive), "tries this package, and keeps the backup"),
+		offer(unstageCommand, "then upgrade with a corrected package that fits the new data; every instance stays as it is"))
 	if !RollbackPossible(p) {
 		return all
 	}
@@ -151,22 +147,22 @@ func outageChoices(p ledger.Picture) []string {
 }
 
 // chooseWithoutCopy returns the choice that is left after a failed copy.
-func chooseWithoutCopy(p ledger.Picture) []string {
+func chooseWithoutCopy(p ledger.Picture) []choice {
 	risks := undoRisks(p)
 	if p.Upgrade.Outage.Stage != model.OutageCopying || slices.Contains(risks, model.IgnoreBackup) {
 		return nil
 	}
-	return []string{outage.RollbackCommand(append(risks, model.IgnoreBackup)) + ": the undo runs even if the copy fails again"}
+	return []choice{offer(outage.RollbackCommand(append(risks, model.IgnoreBackup)), "the undo runs even if the copy fails again")}
 }
 
-func chooseRestored(p ledger.Picture) string {
+func chooseRestored(p ledger.Picture) choice {
 	from := "a backup"
 	if p.Upgrade.Outage.Unknown {
 		from = "the backup of the outage that is not on record"
 	} else if backups := outage.Backups(p.Upgrade.Outage, p.Members); backups != "" {
 		from = backups
 	}
-	return "theseus system upgrade rollback --ignore " + model.IgnoreData + ": only after you have restored the data from " + from
+	return offer("theseus system upgrade rollback --ignore "+model.IgnoreData, "only after you have restored the data from "+from)
 }
 
 // RefuseUndo returns an error if a rollback would start the old version on converted data.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -31,9 +32,9 @@ func soakWait(p ledger.Picture) *WaitingFor {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}
 	return &WaitingFor{
-		What:  fmt.Sprintf("the end of the soak of %s: %s", rollout.Span(up.Options.Soak), back),
-		Since: up.Since, Until: SoaksUntil(up), Then: then,
-		Choices: []string{"wait", choose.Complete, choose.Rollback},
+		Subject: fmt.Sprintf("the end of the soak of %s: %s", rollout.Span(up.Options.Soak), back),
+		Since:   up.Since, Until: SoaksUntil(up), Then: then,
+		Options: []choice{spec.Wait, choose.Complete, choose.Rollback},
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 func addStartHolds(p ledger.Picture, w *WaitingFor) {
 	up := p.Upgrade
 	start := kind.Command(up, "start")
-	i := slices.IndexFunc(w.Choices, func(choice string) bool { return strings.HasPrefix(choice, start) })
+	i := slices.IndexFunc(w.Options, func(c choice) bool { return strings.HasPrefix(c.Command, start) })
 	if i < 0 {
 		return
 	}
@@ -29,14 +29,14 @@ func addStartHolds(p ledger.Picture, w *WaitingFor) {
 	if len(holds) == 0 {
 		return
 	}
-	w.What += "; a start must wait for " + holdsText(p, holds)
-	command, _, _ := strings.Cut(w.Choices[i], ": ")
+	w.StartHolds = holdsText(p, holds)
+	command := w.Options[i].Command
 	for _, h := range holds {
 		if flag := " --ignore " + h.Finding(); !strings.Contains(command, flag) {
 			command += flag
 		}
 	}
-	w.Choices[i] = command + ": only if it is urgent; otherwise start it later"
+	w.Options[i] = offer(command, "only if it is urgent; otherwise start it later")
 }
 
 // addScheduleHolds adds the blackouts that will hold the first turn of a scheduled start. Alerts may end before it.
@@ -48,7 +48,7 @@ func addScheduleHolds(p ledger.Picture, w *WaitingFor) {
 	}
 	for _, h := range p.HoldsOnStart(s.Options, at) {
 		if h.Cause == model.WaitBlackout {
-			w.What += andFor + holdText(p, h)
+			w.Subject += andFor + holdText(p, h)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestFailedWait_UndoneInBake(t *testing.T) {
 	}
 	p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{"a": {ID: "a", Name: "n1"}, "b": {ID: "b", Name: "n2"}}}
 	var got []string
-	for _, choice := range failedWait(p).Choices {
+	for _, choice := range Waiting(p).Choices {
 		command, _, _ := strings.Cut(choice, ":")
 		got = append(got, command)
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -61,14 +63,32 @@ func working(p ledger.Picture) (api, state string) {
 // Waiting describes an upgrade's current wait and the operator's choices. It returns nil if nothing is left
 // to wait for.
 func Waiting(p ledger.Picture) *WaitingFor {
-	p = p.Whole()
+	w := waitOf(p.Whole())
+	if w != nil {
+		(*runview.WaitingFor)(w).Render()
+	}
+	return w
+}
+
+// await replaces the party and the subject of a wait.
+func (w *WaitingFor) await(party runview.Party, subject string) {
+	w.For = party
+	w.Subject = subject
+}
+
+// whom returns the party and the subject, for the text of a wait that contains this one.
+func (w *WaitingFor) whom() string { return (*runview.WaitingFor)(w).Whom("the operator") }
+
+// waitOf returns the parts of the current wait, or nil.
+func waitOf(p ledger.Picture) *WaitingFor {
 	up, choose := p.Upgrade, kind.ChoicesOf(p.Upgrade)
 	var w *WaitingFor
 	switch up.Phase {
 	case model.PhaseStaged:
-		w = &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{"theseus system upgrade start", chooseUnstage}}
+		w = &WaitingFor{For: runview.Operator, Since: up.Since,
+			Options: []choice{offer("theseus system upgrade start", ""), chooseUnstage}}
 		if p.Cluster.FailedBefore(up.Archive) != "" {
-			w.Choices[0] = ChooseForce
+			w.Options[0] = chooseForce
 		}
 		if rollout.OnlyMigrates(up) {
 			w = missedMigrationsWait(p)
@@ -84,44 +104,43 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		return nil
 	}
 	if !rollout.UnderWay(up) && up.Phase != model.PhaseFinished && up.Outage.BarsRollback() {
-		w.Choices = outageChoices(p)
+		w.Options = outageChoices(p)
 	}
 	if p.NoLeader != "" { // without a leader, no request works and no wait times out
-		return &WaitingFor{What: "a leader; blocked by: " + p.NoLeader, Why: p.NoLeader, Choices: []string{
-			"start the members that are down: a running upgrade then continues automatically", "theseus system ha peers: shows which members answer"}}
+		return &WaitingFor{Subject: "a leader", Why: p.NoLeader, Options: []choice{
+			spec.Advise("start the members that are down: a running upgrade then continues automatically"),
+			offer("theseus system ha peers", "shows which members answer")}}
 	}
 	if up.Schedule != nil {
-		w.What = schedule.Text(up.Schedule, time.Now())
-		w.Choices = []string{"wait", "theseus system upgrade cancel: the package stays staged", chooseUnstage}
+		w.await("", schedule.Text(up.Schedule, time.Now()))
+		w.Options = []choice{spec.Wait, offer("theseus system upgrade cancel", "the package stays staged"), chooseUnstage}
 		addScheduleHolds(p, w)
 	}
 	addStartHolds(p, w)
 	w.Why = Obstacle(p)
-	if w.Why != "" {
-		w.What += "; blocked by: " + w.Why
-	}
 	switch {
 	case up.Outage.Active():
 		return outageWait(p)
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
 		return undoWait(p)
 	case up.Stop:
-		w.What = "the current step to end, then the " + Noun(up) + " is deleted (stop was requested); now: " + w.What
-		w.Choices = append([]string{"wait"}, giveUpChoices(p)...)
+		w.await("", "the current step to end, then the "+Noun(up)+" is deleted (stop was requested); now: "+w.whom())
+		w.Options = append([]choice{spec.Wait}, giveUpChoices(p)...)
 	case up.Paused == nil && wayBackCauses(p) != nil: // the run's package lists are frozen, so a restored old version does not count
-		accept := kind.Command(up, "resume") + " --ignore " + model.IgnoreUndo + ": go on without that way back, on all hosts"
-		w.Choices = append([]string{accept, choose.Stop}, overdueChoices(p)...)
+		accept := offer(kind.Command(up, "resume")+" --ignore "+model.IgnoreUndo, "go on without that way back, on all hosts")
+		w.Options = append([]choice{accept, choose.Stop}, overdueChoices(p)...)
 	case up.Rollback != "":
-		w.What = "the current step to end, then every member is reverted (asked by " + up.Rollback + "); now: " + w.What
-		if w.Choices = []string{"wait", choose.Stop}; up.Phase == model.PhaseFinished {
-			w.Choices = w.Choices[:1]
+		w.await("", "the current step to end, then every member is reverted (asked by "+up.Rollback+"); now: "+w.whom())
+		w.Options = []choice{spec.Wait, choose.Stop}
+		if up.Phase == model.PhaseFinished {
+			w.Options = w.Options[:1]
 		}
 	}
 	if !RollbackPossible(p) || RefuseUndo(p) != nil {
-		w.Choices = slices.DeleteFunc(w.Choices, func(c string) bool { return c == choose.Rollback })
+		w.Options = slices.DeleteFunc(w.Options, func(c choice) bool { return c == choose.Rollback })
 	}
-	if i := slices.Index(w.Choices, choose.Rollback); i >= 0 {
-		w.Choices[i] = chooseUndo(p)
+	if i := slices.Index(w.Options, choose.Rollback); i >= 0 {
+		w.Options[i] = chooseUndo(p)
 	}
 	return w
 }
@@ -130,27 +149,30 @@ func Waiting(p ledger.Picture) *WaitingFor {
 func runWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &WaitingFor{Since: waitBegan(up),
-		Choices: []string{"wait", kind.Command(up, "pause") + ": pause after the current step", choose.Rollback, choose.Stop}}
+		Options: []choice{spec.Wait, offer(kind.Command(up, "pause"), choosePause.Effect), choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
-		w.What = checkingWait(p)
+		w.Subject = checkingWait(p)
 	case model.PhaseMigrating:
 		migrationWait(p, w)
 	case model.PhaseVerifying:
-		w.What = verifyingWait(p)
+		w.Subject = verifyingWait(p)
 	case model.PhaseReverting:
-		w.What, w.Choices = rollingWait(p), append([]string{"wait", ChoosePause}, stopRollbackChoices(up)...)
+		w.Subject = rollingWait(p)
+		w.Options = append([]choice{spec.Wait, choosePause}, stopRollbackChoices(up)...)
 	default:
-		w.What = rollingWait(p)
+		w.Subject = rollingWait(p)
 	}
 	row := rollout.TurnOf(up)
-	rest := []string{choose.Rollback, choose.Stop}
+	resume := offer(kind.Command(up, "resume"), "")
+	rest := []choice{choose.Rollback, choose.Stop}
 	if up.Phase == model.PhaseReverting {
 		rest = stopRollbackChoices(up)
 	}
 	if up.Paused != nil && row == nil {
-		w.What, w.Since = "the operator: paused by "+up.Paused.By, up.Paused.Since
-		w.Choices = append([]string{kind.Command(up, "resume")}, rest...)
+		w.await(runview.Operator, "paused by "+up.Paused.By)
+		w.Since = up.Paused.Since
+		w.Options = append([]choice{resume}, rest...)
 		return w
 	}
 	if p.Held(p.Upgrade, time.Now()) && up.Bake.Waits() == nil {
@@ -163,8 +185,8 @@ func runWait(p ledger.Picture) *WaitingFor {
 		return pointWait(p)
 	}
 	if up.Paused != nil {
-		w.What += "; then it pauses, asked by " + up.Paused.By
-		w.Choices = append([]string{"wait", kind.Command(up, "resume")}, rest...)
+		w.Subject += "; then it pauses, asked by " + up.Paused.By
+		w.Options = append([]choice{spec.Wait, resume}, rest...)
 	}
 	if up.Phase == model.PhaseChecking && up.Job != "" {
 		migrationWait(p, w)
@@ -178,9 +200,9 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
 	if rollout.HoldsHost(up) && up.Wait.Unanswered && Obstructed(up) != "" {
-		w.Choices = []string{"bring the host back: the run then continues automatically"}
+		w.Options = []choice{spec.Advise("bring the host back: the run then continues automatically")}
 	}
-	w.Choices = append(w.Choices, giveUpChoices(p)...)
+	w.Options = append(w.Options, giveUpChoices(p)...)
 	return w
 }
 
@@ -255,30 +277,31 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // failedWait describes the wait of a failed upgrade.
 func failedWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
+	w := &WaitingFor{For: runview.Operator, Since: up.Since, Options: []choice{chooseStart}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
-		w.What = "nothing: this run has ended"
+		w.For = runview.Nobody
 	}
 	first, start := kind.Of(up).Advice(up, p.Members)
 	if !kind.Of(up).HasPackage {
-		w.Choices = []string{kind.Command(up, "start") + ": " + start}
+		w.Options = []choice{offer(kind.Command(up, "start"), start)}
 	}
 	if isRolledBack(up) {
-		w.Choices = []string{chooseAgain}
+		w.Options = []choice{chooseAgain}
 	}
 	if p.Cluster.FailedBefore(up.Archive) != "" {
-		w.Choices = []string{ChooseForce}
+		w.Options = []choice{chooseForce}
 	}
-	if choice := resyncChoice(p); choice != "" {
-		w.Choices = []string{choice}
+	if resync := resyncChoice(p); resync != "" {
+		w.Options = []choice{spec.Advise(resync)}
 	} else if up.Back != model.BackDone && RanTarget(p) {
-		w.Choices = append(w.Choices, choose.Rollback)
+		w.Options = append(w.Options, choose.Rollback)
 	}
-	w.Choices = slices.Concat(first, w.Choices, []string{choose.Discard})
+	w.Options = slices.Concat(first, w.Options, []choice{choose.Discard})
 	if row := rollout.TurnOf(up); row != nil {
-		w.What, w.Since = rollingWait(p), waitBegan(up)
+		w.await("", rollingWait(p))
+		w.Since = waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
-		w.What = names + " to be reverted, when every other member is up"
+		w.await("", names+" to be reverted, when every other member is up")
 	}
 	return w
 }
@@ -301,36 +324,42 @@ func finishedWait(p ledger.Picture) *WaitingFor {
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
 	case up.Completed && up.Job != "":
-		w := &WaitingFor{Since: up.Since, Choices: []string{"wait"}}
+		w := &WaitingFor{Since: up.Since, Options: []choice{spec.Wait}}
 		migrationWait(p, w)
 		return w
 	case up.Completed:
 		return nil
 	case up.Finalizing():
-		return &WaitingFor{What: "the finalize command of " + pass.Unfinalized(p.Upgrade) + ", before completion", Since: up.Since, Confirming: true, Choices: []string{"wait"}}
+		return &WaitingFor{Subject: "the finalize command of " + pass.Unfinalized(p.Upgrade) + ", before completion",
+			Since: up.Since, Confirming: true, Options: []choice{spec.Wait}}
 	case up.Paused != nil && len(data) > 0:
-		return &WaitingFor{What: "the operator: paused by " + up.Paused.By + "; then for " + DataText(p, data), Since: up.Paused.Since, Choices: []string{ChooseResume, choose.Rollback}}
+		return &WaitingFor{For: runview.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, data),
+			Since: up.Paused.Since, Options: []choice{chooseResume, choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
-		w := &WaitingFor{Since: up.Since, Choices: []string{"wait", choose.Rollback}}
+		w := &WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
 		migrationWait(p, w)
 		return w
 	case late == "" && up.Options.Mode == model.ModeBackground:
-		return &WaitingFor{What: "the operator: the data is migrated, and the upgrade can be completed", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
+		return &WaitingFor{For: runview.Operator, Subject: "the data is migrated, and the upgrade can be completed",
+			Since: up.Since, Options: []choice{choose.Complete, choose.Rollback}}
 	case up.Paused != nil:
-		return &WaitingFor{What: "the operator: completion is paused by " + up.Paused.By, Since: up.Paused.Since,
-			Choices: []string{kind.Command(up, "resume"), choose.Complete, choose.Rollback}}
+		return &WaitingFor{For: runview.Operator, Subject: "completion is paused by " + up.Paused.By,
+			Since: up.Paused.Since, Options: []choice{offer(kind.Command(up, "resume"), ""), choose.Complete, choose.Rollback}}
 	case late == "" && up.Options.Hold:
-		return &WaitingFor{What: "the operator: completion is on hold", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
+		return &WaitingFor{For: runview.Operator, Subject: "completion is on hold", Since: up.Since,
+			Options: []choice{choose.Complete, choose.Rollback}}
 	}
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
 		return soakWait(p)
 	}
+	without := offer("theseus system upgrade complete --without NAME", "it cannot be rolled back any more")
 	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
-		return &WaitingFor{What: "every instance to be healthy, before completion: " + why, Why: why, Since: up.Since, Confirming: true,
-			Choices: []string{"wait", "theseus system upgrade complete --without NAME: it cannot be rolled back any more", choose.Rollback}}
+		return &WaitingFor{Subject: "every instance to be healthy, before completion: " + why, Since: up.Since,
+			Confirming: true, Options: []choice{spec.Wait, without, choose.Rollback}}
 	}
 	if CompletesNext(p, up) {
-		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster, Choices: []string{"wait"}}
+		return &WaitingFor{Subject: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster,
+			Options: []choice{spec.Wait}}
 	}
 	what := late + " on " + up.Archive.Version
 	if late == "" && up.Turn != nil {
@@ -339,11 +368,13 @@ func finishedWait(p ledger.Picture) *WaitingFor {
 	if rollout.Soaking(up) {
 		what += "; and the end of the soak, at " + SoaksUntil(up)
 	}
-	w := &WaitingFor{What: "completion: " + what, Since: up.Since, Choices: append(catchUpChoices(p), "theseus system ha remove NAME")}
+	w := &WaitingFor{Subject: "completion: " + what, Since: up.Since,
+		Options: append(catchUpChoices(p), offer("theseus system ha remove NAME", ""))}
 	if len(data) == 0 { // completing without a member is impossible while migrations are pending
-		w.Choices = append(w.Choices, "theseus system upgrade complete --without NAME: it cannot be rolled back any more, and the member is upgraded as soon as it is up")
+		without.Effect += ", and the member is upgraded as soon as it is up"
+		w.Options = append(w.Options, without)
 	}
-	w.Choices = append(w.Choices, choose.Rollback)
+	w.Options = append(w.Options, choose.Rollback)
 	return w
 }
 

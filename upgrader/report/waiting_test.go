@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind/self"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -23,6 +24,7 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 	all := func() *model.Upgrade {
 		return sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), phase(model.PhaseFinished))
 	}
+	discard := offer(unstageCommand, "delete this package, so that another can be staged")
 	failed := func() *model.Upgrade {
 		return sample.Asking(sample.Done(sample.Rollout(), "n1"), phase(model.PhaseFailed))
 	}
@@ -31,38 +33,38 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 		u       *model.Upgrade
 		bad     bool // the build failed before
 		what    string
-		choices []string
+		choices []choice
 	}{
-		{"staged", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), false, "the operator", []string{"theseus system upgrade start", chooseUnstage}},
-		{"staged, a build that failed before", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), true, "the operator", []string{ChooseForce, chooseUnstage}},
-		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
+		{"staged", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), false, "the operator", []choice{offer("theseus system upgrade start", ""), chooseUnstage}},
+		{"staged, a build that failed before", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), true, "the operator", []choice{chooseForce, chooseUnstage}},
+		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []choice{spec.Wait, choosePause, chooseBack, self.Kind.Choices.Stop}},
 		{"every trial run passed", sample.Checked(sample.Rollout()), false, "the backup that is made before the first member is upgraded", nil},
 		{"a member does not answer", sample.Asking(sample.Rollout(), func(u *model.Upgrade) {
 			u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 does not answer: start it"}
 		}), false, "the next member to get the turn; blocked by: n3 does not answer: start it", nil},
-		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
+		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []choice{spec.Wait, choosePause, chooseBack, self.Kind.Choices.Stop}},
 		{"the first member is done, in a window", sample.Asking(sample.Went(sample.Rollout(), "n2"), func(u *model.Upgrade) { u.Options.Window = "00:00-00:00 UTC" }), false, "n2 to prove that 1.1.0 works", nil},
 		{"the canary passed", sample.Proved(sample.Went(sample.Rollout(), "n2")), false, "every other member to be up before the next one restarts", nil},
-		{"a member restarts", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
-		{"a member restarts in a rollback", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []string{"wait", ChoosePause, self.Kind.Choices.Stop}},
-		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []string{ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
-		{"paused during a turn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
-		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []string{ChooseResume, self.Kind.Choices.Stop}},
-		{"a rollback is paused during a turn", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, self.Kind.Choices.Stop}},
-		{"a rollback with undone migrations", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []string{"wait", ChoosePause}},
-		{"a paused rollback with undone migrations", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []string{ChooseResume}},
-		{"stop asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Stop = true }), false, "then the upgrade is deleted (stop was requested)", []string{"wait"}},
-		{"roll-back asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Rollback = "admin" }), false, "then every member is reverted (asked by admin)", []string{"wait", self.Kind.Choices.Stop}},
-		{"blocked", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
+		{"a member restarts", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []choice{spec.Wait, choosePause, chooseBack, self.Kind.Choices.Stop}},
+		{"a member restarts in a rollback", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []choice{spec.Wait, choosePause, self.Kind.Choices.Stop}},
+		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []choice{chooseResume, chooseBack, self.Kind.Choices.Stop}},
+		{"paused during a turn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []choice{spec.Wait, chooseResume, chooseBack, self.Kind.Choices.Stop}},
+		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []choice{chooseResume, self.Kind.Choices.Stop}},
+		{"a rollback is paused during a turn", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []choice{spec.Wait, chooseResume, self.Kind.Choices.Stop}},
+		{"a rollback with undone migrations", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []choice{spec.Wait, choosePause}},
+		{"a paused rollback with undone migrations", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []choice{chooseResume}},
+		{"stop asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Stop = true }), false, "then the upgrade is deleted (stop was requested)", []choice{spec.Wait}},
+		{"roll-back asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Rollback = "admin" }), false, "then every member is reverted (asked by admin)", []choice{spec.Wait, self.Kind.Choices.Stop}},
+		{"blocked", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []choice{spec.Wait, choosePause, chooseBack, self.Kind.Choices.Stop}},
 		{"an earlier wait's obstacle", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: "another wait", Why: "n3 is down"} }), false, "every other member to be up before the next one restarts, or leadership to move to one that is done", nil},
-		{"failed", failed(), false, "the operator", []string{chooseStart, ChooseBack, chooseUnstage + ": delete this package, so that another can be staged"}},
-		{"failed by its build", failed(), true, "the operator", []string{ChooseForce, ChooseBack, chooseUnstage + ": delete this package, so that another can be staged"}},
-		{"rolled back", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackDone }), false, "the operator", []string{chooseAgain, chooseUnstage + ": delete this package, so that another can be staged"}},
-		{"rollback failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []string{chooseAgain, ChooseBack, chooseUnstage + ": delete this package, so that another can be staged"}},
-		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []string{self.Kind.Choices.Complete, ChooseBack}},
-		{"soaking", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []string{"wait", self.Kind.Choices.Complete, ChooseBack}},
+		{"failed", failed(), false, "the operator", []choice{chooseStart, chooseBack, discard}},
+		{"failed by its build", failed(), true, "the operator", []choice{chooseForce, chooseBack, discard}},
+		{"rolled back", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackDone }), false, "the operator", []choice{chooseAgain, discard}},
+		{"rollback failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []choice{chooseAgain, chooseBack, discard}},
+		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []choice{self.Kind.Choices.Complete, chooseBack}},
+		{"soaking", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []choice{spec.Wait, self.Kind.Choices.Complete, chooseBack}},
 		{"soaking, a member lags", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Members[2].Step = time.Hour, model.StepExcluded }), false, "completion: n3 on 1.1.0; and the end of the soak, at 2026-11-21T11:00:00Z", nil},
-		{"the soak is over", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Soaked = time.Hour, time.Hour }), false, "the leader to complete it", []string{"wait"}},
+		{"the soak is over", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Soaked = time.Hour, time.Hour }), false, "the leader to complete it", []choice{spec.Wait}},
 		{"completed", sample.Asking(all(), func(u *model.Upgrade) { u.Completed = true }), false, "", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -84,7 +86,7 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 				}
 				return
 			}
-			if w == nil || !strings.Contains(w.What, c.what) || w.Since == "" || c.choices != nil && !slices.Equal(w.Choices, c.choices) {
+			if w == nil || !strings.Contains(w.What, c.what) || w.Since == "" || c.choices != nil && !slices.Equal(w.Options, c.choices) {
 				t.Errorf("got %+v, want %q and %q", w, c.what, c.choices)
 			}
 		})
@@ -97,7 +99,7 @@ func TestWaiting_NoLeader(t *testing.T) {
 	for _, u := range []*model.Upgrade{sample.Rollout(), sample.Turn(sample.Rollout(), "n2", model.StepLeaving), sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase = model.PhaseStaged })} {
 		p := ledger.Picture{Upgrade: u, Members: sample.Members(), NoLeader: why}
 		w := Waiting(p)
-		if w.Why != why || w.Until != "" || slices.Contains(w.Choices, ChoosePause) || slices.Contains(w.Choices, ChooseBack) {
+		if w.Why != why || w.Until != "" || slices.Contains(w.Options, choosePause) || slices.Contains(w.Options, chooseBack) {
 			t.Errorf("phase %s: %+v", u.Phase, w)
 		}
 		if _, state := working(p); u.Phase == model.PhaseRolling && state != why {

@@ -5,15 +5,16 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
-func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (first []string, start string) {
+func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (first []spec.Choice, start string) {
 	first = undoChoices(up, members)
 	if names := hostsThat(failedAfterUpdates, up, members); names != "" {
-		first = append(first, repairChoice(up, names))
+		first = append(first, spec.Advise(repairChoice(up, names)))
 	}
 	_, start = k.Basic.Advice(up, members)
 	if len(withheldVersions(up)) > 0 {
@@ -67,13 +68,13 @@ func failedAfterUpdates(r model.Progress) bool {
 }
 
 // undoChoices returns the choices after a failed patch that concern its undo.
-func undoChoices(up *model.Upgrade, members map[string]model.Member) (choices []string) {
+func undoChoices(up *model.Upgrade, members map[string]model.Member) (choices []spec.Choice) {
 	if order := up.Archive.Hosts; !order.Patch || order.Undo {
 		return nil
 	}
 	if Undone(up) {
-		choices = append(choices, "leave this run: the turn of "+hostsThat(TakenBack, up, members)+
-			" was undone, and needs no repair; any later patch leaves the suspects out")
+		choices = append(choices, spec.Advise("leave this run: the turn of "+hostsThat(TakenBack, up, members)+
+			" was undone, and needs no repair; any later patch leaves the suspects out"))
 	}
 	var patched []string
 	for _, r := range up.Members {
@@ -84,12 +85,13 @@ func undoChoices(up *model.Upgrade, members map[string]model.Member) (choices []
 			patched = append(patched, members[r.ID].Name)
 		}
 		if w := r.Host; r.Step == model.StepFailed && w != nil && w.Undo != nil && len(w.Packages) == 0 && !UndoWouldHelp(up, r) {
-			choices = append(choices, "theseus host undo --on "+members[r.ID].Name+" --ignore "+model.IgnoreUnhealthy+
-				": take its previous patch back, if the restart has shown a fault of that")
+			choices = append(choices, spec.Offer("theseus host undo --on "+members[r.ID].Name+" --ignore "+model.IgnoreUnhealthy,
+				"take its previous patch back, if the restart has shown a fault of that"))
 		}
 	}
 	if len(patched) > 0 {
-		choices = append(choices, "theseus run undo "+target.Short(up.ID)+": reinstall the old versions on "+natural.List(natural.Sorted(patched), 10))
+		choices = append(choices, spec.Offer("theseus run undo "+target.Short(up.ID),
+			"reinstall the old versions on "+natural.List(natural.Sorted(patched), 10)))
 	}
 	return choices
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -14,7 +15,7 @@ func TestUndoChoices_FailedInBake(t *testing.T) {
 	up.Options.More = map[string]string{model.OptionFirst: "n1"}
 	up.Members = []model.Progress{{ID: "a", Step: model.StepFailed, Host: work}}
 	got := undoChoices(up, map[string]model.Member{"a": {ID: "a", Name: "n1"}})
-	want := []string{"theseus run undo u: reinstall the old versions on n1"}
+	want := []spec.Choice{spec.Offer("theseus run undo u", "reinstall the old versions on n1")}
 	if !slices.Equal(got, want) {
 		t.Errorf("the choices are %q, want %q", got, want)
 	}

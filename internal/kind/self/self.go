@@ -10,9 +10,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ChooseRollback is the rollback command that a status offers.
-const ChooseRollback = "theseus system upgrade rollback: every member is reverted to its previous binary"
-
 // Kind is an upgrade of theseusd.
 var Kind = spec.Kind{
 	ID:      "upgrade",
@@ -23,10 +20,11 @@ var Kind = spec.Kind{
 		Rollback:        "every member is reverted to its previous binary, the leader last",
 		AfterCompletion: "stage a newer release, or restore a backup into a new cluster",
 		Choices: spec.Choices{
-			Rollback: ChooseRollback,
-			Complete: "theseus system upgrade complete: make it permanent now; that cannot be undone",
-			Stop:     "theseus system upgrade unstage: stop after the current step; every member stays on the version that it runs",
-			Discard:  "theseus system upgrade unstage: delete this package, so that another can be staged",
+			Rollback: spec.Offer("theseus system upgrade rollback", "every member is reverted to its previous binary"),
+			Complete: spec.Offer("theseus system upgrade complete", "make it permanent now; that cannot be undone"),
+			Stop: spec.Offer("theseus system upgrade unstage",
+				"stop after the current step; every member stays on the version that it runs"),
+			Discard: spec.Offer("theseus system upgrade unstage", "delete this package, so that another can be staged"),
 		},
 	},
 }

@@ -23,7 +23,7 @@ var Kind = spec.Kind{
 		Rollback:        "every host is reverted to its previous version, one at a time",
 		AfterCompletion: "stage a package of the same or a later version",
 		Choices: spec.Choices{
-			Rollback: "theseus system upgrade rollback: every host is reverted to its previous version",
+			Rollback: spec.Offer("theseus system upgrade rollback", "every host is reverted to its previous version"),
 			Complete: self.Kind.Choices.Complete,
 			Stop:     self.Kind.Choices.Stop,
 			Discard:  self.Kind.Choices.Discard,

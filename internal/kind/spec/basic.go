@@ -96,6 +96,6 @@ func (Basic) Reverted(_ model.Progress, host, from, to string) string {
 	return host + " was reverted from " + from + " to " + to
 }
 
-func (Basic) Advice(*model.Upgrade, map[string]model.Member) (first []string, start string) {
+func (Basic) Advice(*model.Upgrade, map[string]model.Member) (first []Choice, start string) {
 	return nil, "continue with the hosts that are not done"
 }

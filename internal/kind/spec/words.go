@@ -41,7 +41,7 @@ type Words interface {
 	// Attention says how much of a run concerns its operator.
 	Attention(up *model.Upgrade) Attention
 	// Advice returns the choices after a failure that come before another start, and the effect of that start.
-	Advice(up *model.Upgrade, members map[string]model.Member) (first []string, start string)
+	Advice(up *model.Upgrade, members map[string]model.Member) (first []Choice, start string)
 
 	// AddToReceipt adds the kind's own fields to a receipt.
 	AddToReceipt(up *model.Upgrade, r *model.Receipt)
@@ -60,9 +60,6 @@ type Phrases struct {
 	// Choices are for a kind with a package; see kind.ChoicesOf.
 	Choices Choices
 }
-
-// Choices are commands that a status offers, each with its effect.
-type Choices struct{ Rollback, Complete, Stop, Discard string }
 
 // TurnVersion returns the version that the member with the current turn should run after that turn.
 func TurnVersion(up *model.Upgrade, row model.Progress) string {

@@ -284,13 +284,13 @@ func facts(u client.Upgrade, now Live) (all []live.Fact) {
 	add("blocked by", blockedBy(u))
 	add("cause", failedTurns(u))
 	if u.WaitingFor == nil {
-		add("now", currentActivity(u))
+		add("now", u.WorkingState)
 	}
 	if hasMigrationProgress(u.Migration) {
 		add("data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
 	}
 	if w := u.WaitingFor; w != nil {
-		add("waits for", Awaited(w))
+		add("waits for", awaited(u))
 		if w.Until != "" {
 			all = append(all, live.Fact{Name: "until", Until: w.Until, Text: "then " + w.Then})
 		}

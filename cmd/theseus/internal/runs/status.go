@@ -77,16 +77,14 @@ func NamesAt(u client.Upgrade, steps ...model.Step) string {
 	return strings.Join(names, ", ")
 }
 
-// currentActivity returns the current activity, without the obstacle.
-func currentActivity(u client.Upgrade) string {
-	if u.WaitingFor == nil || u.WaitingFor.Why == "" {
-		return u.WorkingState
+// awaited returns what a waiting run waits for, without the obstacle.
+func awaited(u client.Upgrade) string {
+	r, err := runview.Decode(u.Raw)
+	if err != nil || r.WaitingFor == nil {
+		return u.WaitingFor.What
 	}
-	return strings.TrimSuffix(strings.TrimSuffix(u.WorkingState, u.WaitingFor.Why), ": ")
+	return r.WaitingFor.Awaited()
 }
-
-// Awaited returns what the upgrade waits for, without the obstacle.
-func Awaited(f *client.WaitingFor) string { return strings.TrimSuffix(f.What, "; blocked by: "+f.Why) }
 
 // Outcome describes an upgrade's outcome and the user who requested it.
 func Outcome(o model.Outcome, by string) string {
