@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -22,7 +23,8 @@ type soloCluster struct {
 	index uint64
 }
 
-func (l *soloCluster) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (l *soloCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
+	confirm.Release(ctx) // as the real cluster does
 	l.index++
 	return l.store.Apply([]store.Entry{{Index: l.index, Term: 1, Data: c.Encode()}})[0], l.store.Fault()
 }
