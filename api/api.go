@@ -198,7 +198,7 @@ func (a *API) SetReady(d Deps) {
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}
-	a.past = historyRoutes{records: d.Store}
+	a.past = historyRoutes{records: d.Store, patching: d.Patching}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	a.setup = setupRoutes{hosts: d.Setup, records: d.Store, access: a.access, receivers: &a.notified, metrics: a.metrics}
 	// Open the metrics before admitting requests, so that the downtime they report ends no later than a

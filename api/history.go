@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -24,7 +25,10 @@ const (
 )
 
 // historyRoutes serves the audit trail and past upgrades.
-type historyRoutes struct{ records records }
+type historyRoutes struct {
+	records  records
+	patching patchStatus
+}
 
 // listActs returns the newest audit lines, optionally before an index or of one class.
 func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, error) {
@@ -61,8 +65,16 @@ func (a *historyRoutes) list(http.Header, *http.Request) (int, any, error) {
 }
 
 func (a *historyRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
-	one, err := fsm.Find(a.records, report.HistoryItem, r.PathValue("id"))
+	one, err := report.ReadHistoryItem(a.records, callsOf(a.patching), r.PathValue("id"))
 	return http.StatusOK, one, err
+}
+
+// callsOf returns a reader of the reasons why patching needs a person.
+func callsOf(status patchStatus) func(time.Time) ([]model.OperatorCall, error) {
+	return func(now time.Time) ([]model.OperatorCall, error) {
+		p, err := status.Patching(now)
+		return p.Calls, err
+	}
 }
 
 // lines returns the parsed transcript of a past upgrade.

@@ -1525,7 +1525,7 @@ components:
         - type: object
           properties:
             runs: {type: integer}
-            summary: {type: object, description: "the result of this try in words for people, as in the status; its needs-you counts only a service that it has left down"}
+            summary: {type: object, description: "the result of this try in words for people, as in the status"}
             failed-migration: {$ref: "#/components/schemas/FailedMigration"}
             options:
               type: object

@@ -125,7 +125,7 @@ func (a *supportRoutes) parts(unrecorded error) []support.Part {
 		support.JSON("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
 		support.JSON("runs", "status and transcript of each open run", local(a.openRuns)),
 		support.JSON("history", "past upgrades", viewed(d.Store, report.History)),
-		support.JSON("transcripts", "details and transcripts of the latest upgrades", viewed(d.Store, latestUpgrades)),
+		support.JSON("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
 		support.JSON("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
 		support.JSON("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
 		support.JSON("services", "services with version, health and drift on each host", d.Services.List),
@@ -193,14 +193,14 @@ func (a *supportRoutes) jobs() ([]model.Job, error) {
 	return all, err
 }
 
-func latestUpgrades(v *fsm.View) ([]report.PastUpgrade, error) {
-	history, err := report.History(v) // newest first
+func (a *supportRoutes) latestUpgrades() ([]report.PastUpgrade, error) {
+	history, err := fsm.Read(a.deps.Store, report.History) // newest first
 	if err != nil {
 		return nil, err
 	}
 	latest := make([]report.PastUpgrade, min(len(history), bundleUpgrades))
 	for i := range latest {
-		if latest[i], err = report.HistoryItem(v, history[i].ID); err != nil {
+		if latest[i], err = report.ReadHistoryItem(a.deps.Store, callsOf(a.deps.Patching), history[i].ID); err != nil {
 			return nil, err
 		}
 	}

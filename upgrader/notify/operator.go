@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// announcesFault reports whether a message of its kind asks a person to act. run is the message's run, or nil. For a run that
-// is still on record, report.NeedsPerson has the last word.
+// announcesFault reports whether a message of its kind asks a person to act. run is the message's run, or nil. When a run's
+// message is sent, the run's status has the last word.
 func announcesFault(n model.Notice, run *model.Upgrade) bool {
 	switch n.Type {
 	case model.NoticeFailed:
@@ -44,18 +44,29 @@ func (s *Sender) withAnswer(n model.Notice) (model.Notice, error) {
 	isRun := func(u *model.Upgrade) bool { return u.RunID() == n.About.Upgrade }
 	i := slices.IndexFunc(p.Runs(), isRun)
 	if i < 0 {
-		past, err := fsm.Read(s.Records, (*fsm.View).History)
-		var run *model.Upgrade
-		if u, found := fsm.HistoryItem(past, n.About.Upgrade); found {
-			run = &u
-		}
-		return withNeed(n, announcesFault(n, run)), err
+		return s.withPastAnswer(p, n)
 	}
 	run := p.Runs()[i]
 	if p, err = report.WithAlarms(p, s.Records, s.calls, run); err != nil {
 		return n, err
 	}
 	return withCall(withNeed(n, report.NeedsPerson(p.For(run))), run, p.Calls), nil
+}
+
+// withPastAnswer is withAnswer for a run that has left the record.
+func (s *Sender) withPastAnswer(p ledger.Picture, n model.Notice) (model.Notice, error) {
+	past, err := fsm.Read(s.Records, (*fsm.View).History)
+	if err != nil {
+		return n, err
+	}
+	run, found := fsm.HistoryItem(past, n.About.Upgrade)
+	if !found { // it has left the history too, so only the message's type is known
+		return withNeed(n, announcesFault(n, nil)), nil
+	}
+	if p, err = report.WithAlarms(p, s.Records, s.calls, &run); err != nil {
+		return n, err
+	}
+	return withCall(withNeed(n, report.PastView(p, run).NeedsOperator), &run, p.Calls), nil
 }
 
 func (s *Sender) calls(now time.Time) ([]model.OperatorCall, error) {

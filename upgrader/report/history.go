@@ -82,13 +82,29 @@ func History(v *fsm.View) ([]Past, error) {
 	return list, nil
 }
 
+// ReadHistoryItem is like HistoryItem, but its summary also heeds the calls, as the run's status does.
+func ReadHistoryItem(records ledger.Records, calls func(time.Time) ([]model.OperatorCall, error),
+	id string) (PastUpgrade, error) {
+	item, err := fsm.Find(records, HistoryItem, id)
+	if err != nil || item.Hosts == nil { // only runs of hosts have calls
+		return item, err
+	}
+	open, err := calls(time.Now())
+	if err != nil || len(open) == 0 {
+		return item, err
+	}
+	return fsm.Read(records, func(v *fsm.View) (PastUpgrade, error) { return historyItem(v, id, open) })
+}
+
 // HistoryItem returns the ended upgrade with that ID, or a NotFound problem.
-func HistoryItem(v *fsm.View, id string) (PastUpgrade, error) {
+func HistoryItem(v *fsm.View, id string) (PastUpgrade, error) { return historyItem(v, id, nil) }
+
+func historyItem(v *fsm.View, id string, calls []model.OperatorCall) (PastUpgrade, error) {
 	u, members, err := findPast(v, id)
 	if err != nil {
 		return PastUpgrade{}, err
 	}
-	p := ledger.Picture{Former: ledger.ByID(members)}
+	p := ledger.Picture{Former: ledger.ByID(members), Calls: calls}
 	if p.Past, err = v.History(); err != nil {
 		return PastUpgrade{}, err
 	}

@@ -48,10 +48,11 @@ func WithAlarms(p ledger.Picture, records ledger.Records, calls func(time.Time) 
 	return p, err
 }
 
-// isCalled reports whether a call names a run, which may be in the history.
+// isCalled reports whether a call names a run, which may be in the history. A service that a run of hosts has left down
+// has a call of its own, except while its host is being repaired.
 func isCalled(p ledger.Picture, up *model.Upgrade) bool {
 	return slices.ContainsFunc(p.Calls, func(call model.OperatorCall) bool { return call.Run == up.ID }) ||
-		slices.ContainsFunc(p.LeftDown, func(one model.LeftDown) bool { return one.Run == up.ID })
+		slices.ContainsFunc(p.LeftDown, func(one model.LeftDown) bool { return one.Run == up.ID && !one.OfHosts })
 }
 
 // awaitsOperator reports whether only an operator can move the run in p on.

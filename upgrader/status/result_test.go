@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -65,7 +66,11 @@ func (p patches) complete(id string) {
 
 func (p patches) past(id string) report.PastUpgrade {
 	p.t.Helper()
-	return testrecords.Read(p.Records, func(v *fsm.View) (report.PastUpgrade, error) { return report.HistoryItem(v, id) })
+	item, err := report.ReadHistoryItem(p.Records, (&hosts.Service{Records: p.Records}).Calls, id)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return item
 }
 
 func wantText(t *testing.T, s runview.Summary, words ...string) {
