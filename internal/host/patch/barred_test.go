@@ -1,6 +1,7 @@
 package patch
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -8,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -26,5 +28,16 @@ func TestWithhold_BarsOtherUpdaters(t *testing.T) {
 		_, err := HandBack(h.Context(), "")
 		h.Check(err)
 		fakehost.Equal(h, disk.Exists(apt.BarFile), false)
+	})
+}
+
+// A patch does not need the bars, so their failure is a warning of the host and no refusal.
+func TestWithhold_StatusShowsFailedBars(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Files(apt.DpkgStatus+"=Package: libssl3\nStatus: install ok installed\nVersion: 3\n", apt.BarFile+"/in-the-way")
+		h.Check(wholeHost.Withhold(h.Context(), "", []model.PackageVersion{{Package: "libssl3", Version: "4"}}))
+		warnings := Must(wholeHost.Status(h.Context())).Warnings
+		h.Says(strings.Join(warnings, "\n"), "could not keep other updaters from the withheld versions")
 	})
 }
