@@ -157,7 +157,8 @@ func (p *patching) prepare(ctx context.Context, n *lab.Network, root, bin string
 		return err
 	}
 	err = errors.Join(writePlaybook(p.dir, 1, lab.StackHealthy), connectAnsible(p.dir, n))
-	return errors.Join(err, n.Each(ctx, "mkdir -p /etc/theseus/services; echo BALANCER_SECONDS=0 > /etc/theseus/services/nginx.env; theseus service register --yes; THESEUS_UNDO=false theseus host enable"))
+	return errors.Join(err, n.Each(ctx, "mkdir -p /etc/theseus/services; echo BALANCER_SECONDS=0 > /etc/theseus/services/nginx.env; "+
+		"theseus service register --yes; THESEUS_UNDO=false theseus host enable"))
 }
 
 // settle waits until the services are healthy, and Theseus has noticed that.

@@ -28,8 +28,9 @@ func Survey(ctx context.Context, s model.AlertServer, query string) (b Backing, 
 	if err != nil && !errors.Is(err, ErrQuery) { // a proxy may allow only some queries
 		return b, err
 	}
-	b.Targets = slices.Contains(targets, "{}")                     // a count has no labels
-	if itself, err := isPrometheus(ctx, s); itself || err != nil { // the rules that it lists are its own
+	b.Targets = slices.Contains(targets, "{}") // a count has no labels
+	// The rules that a Prometheus lists are its own.
+	if itself, err := isPrometheus(ctx, s); itself || err != nil {
 		return b, err
 	}
 	rules, err := alertingRules(ctx, s)
