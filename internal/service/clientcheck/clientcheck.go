@@ -38,6 +38,18 @@ const (
 // Failures are the results of a check that has run, and has not passed.
 var Failures = []Result{Failed, Refused, Unreached}
 
+// The steps in which a client logs in. Journals store these names, so they never change.
+const (
+	Login        = "the login"
+	LoginQuery   = "a login with a query"
+	LoginChannel = "a login with a channel"
+)
+
+// IsLogin reports whether a client logs in for the check.
+func (c Check) IsLogin() bool {
+	return c.Step == Login || c.Step == LoginQuery || c.Step == LoginChannel
+}
+
 // Check is one step of a client, with its result.
 type Check struct {
 	Step   string `json:"step"`             // such as "the login"

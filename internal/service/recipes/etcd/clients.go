@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -49,7 +50,7 @@ func (s settings) attempts(in *driver.Instance) []driver.Attempt {
 	return []driver.Attempt{
 		driver.Try("a request", s.url, func(ctx context.Context) error { return stranger.healthy(ctx, status{hasLeader: true}) }),
 		driver.Try("the JSON gateway", s.url, stranger.askGateway).AsOptional(),
-		driver.TryLogin("the login", s.url, c.tryLogin),
+		driver.TryLogin(clientcheck.Login, s.url, c.tryLogin),
 		driver.TryLogin("a read", s.url, c.tryRead).AsOptional(), // a user's role need not cover checkKey
 		driver.TryLogin("an empty write", s.url, c.tryWrite).AsOptional(),
 	}

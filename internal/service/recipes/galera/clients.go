@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -41,7 +42,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	}
 	login := in.ClientLogin(known)
 	if login.User == "" {
-		attempts = append(attempts, driver.Untried("a login with a query", "", in.LoginRemedy()))
+		attempts = append(attempts, driver.Untried(clientcheck.LoginQuery, "", in.LoginRemedy()))
 	}
 	o, _ := readOptions(ctx, in, in.Process()) // with SOCKET, the commands need not be able to read them
 	port := cmp.Or(o["port"], n["port"])
@@ -91,7 +92,7 @@ func (n node) attemptsAt(in *driver.Instance, address string, login driver.Login
 	if login.User == "" {
 		return attempts
 	}
-	read := driver.TryLogin("a login with a query", address, func(ctx context.Context) error {
+	read := driver.TryLogin(clientcheck.LoginQuery, address, func(ctx context.Context) error {
 		return query(ctx, "tcp", address, login)
 	})
 	return append(attempts, read, tryWrite(in, address, login))

@@ -13,6 +13,7 @@ import (
 
 	client "github.com/nats-io/nats.go"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
@@ -31,7 +32,7 @@ func clients(_ context.Context, in *driver.Instance) ([]driver.Attempt, error) {
 	}
 	return []driver.Attempt{
 		driver.Try("the greeting", s.clientAddress, greet),
-		driver.TryLogin("the login", s.clientAddress, func(ctx context.Context) error { return s.asClient(ctx, login, flush) }),
+		driver.TryLogin(clientcheck.Login, s.clientAddress, func(ctx context.Context) error { return s.asClient(ctx, login, flush) }),
 		driver.TryLogin("a message", s.clientAddress, func(ctx context.Context) error { return s.asClient(ctx, login, echo) }).AsOptional(),
 	}, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
@@ -39,7 +40,7 @@ func (c Client) Attempts(in *driver.Instance, listen, port string) (all []driver
 		all = append(all, driver.AtListener(strings.Trim(host, `"[]`), port, c.At)...)
 	}
 	if c.User == "" {
-		all = append(all, driver.Untried("a login with a query", "", in.LoginRemedy()))
+		all = append(all, driver.Untried(clientcheck.LoginQuery, "", in.LoginRemedy()))
 	}
 	return all
 }
@@ -56,7 +57,7 @@ func (c Client) At(address string) []driver.Attempt {
 	}
 	all[1].Optional = true // the login's note has the same cause
 	var crash string
-	login := driver.TryLogin("a login with a query", address, func(ctx context.Context) (err error) {
+	login := driver.TryLogin(clientcheck.LoginQuery, address, func(ctx context.Context) (err error) {
 		crash, err = c.query(ctx, address)
 		return err
 	})

@@ -9,6 +9,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
@@ -34,11 +35,11 @@ func clients(_ context.Context, in *driver.Instance) (attempts []driver.Attempt,
 		attempts = append(attempts, driver.Try("the start of a login", l.address, l.beginLogin))
 		if login.User != "" {
 			use := func(ctx context.Context) error { return l.openChannel(ctx, login) }
-			attempts = append(attempts, driver.TryLogin("a login with a channel", l.address, use))
+			attempts = append(attempts, driver.TryLogin(clientcheck.LoginChannel, l.address, use))
 		}
 	}
 	if login.User == "" {
-		attempts = append(attempts, driver.Untried("a login with a channel", "", in.LoginRemedy()))
+		attempts = append(attempts, driver.Untried(clientcheck.LoginChannel, "", in.LoginRemedy()))
 	}
 	return attempts, nil
 }

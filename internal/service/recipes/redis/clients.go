@@ -9,6 +9,7 @@ import (
 
 	redigo "github.com/gomodule/redigo/redis"
 
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -27,7 +28,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		return nil, err
 	}
 	key := "theseus-check:" + rand.Text()
-	requests := []request{{step: "the login", words: []string{"ping"}}, {step: "a read", words: []string{"get", key}}}
+	requests := []request{{step: clientcheck.Login, words: []string{"ping"}}, {step: "a read", words: []string{"get", key}}}
 	if s.state.leads() {
 		requests = append(requests, request{step: "an empty write", words: []string{"set", key, "", "xx"}, optional: true})
 	}

@@ -3,7 +3,6 @@ package inventory
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
@@ -39,16 +38,11 @@ func (w *Watcher) answerTests(ctx context.Context, _ struct{}) (Tests, error) {
 		if err != nil {
 			return tests, err
 		}
-		if slices.ContainsFunc(checks, isLogin) {
+		if slices.ContainsFunc(checks, clientcheck.Check.IsLogin) {
 			tests.Logins = append(tests.Logins, in.Service)
 		}
 	}
 	return tests, nil
-}
-
-// isLogin goes by the name of the step, which journals store, and which therefore never changes.
-func isLogin(c clientcheck.Check) bool {
-	return c.Step == "the login" || strings.HasPrefix(c.Step, "a login ")
 }
 
 func ownTest(root string) model.Need {
