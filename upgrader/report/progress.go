@@ -292,23 +292,6 @@ func migrationHasBegun(up *model.Upgrade) bool {
 	return mentioned && converted
 }
 
-func dataAfterRollback(up *model.Upgrade) string {
-	left := "their changes are undone"
-	stays := func(m model.Migration) bool { return m.Phase == model.Migrate && !m.Undo }
-	if up.OfServices() || slices.ContainsFunc(up.Archive.Migrations, stays) {
-		left = "changes that cannot be undone stay, and Theseus does not check that the previous version can read them"
-	}
-	offline := len(up.Archive.MigrationsOf(model.Offline))
-	if offline > 0 && offline == len(up.Archive.Migrations) {
-		return "the data fits the previous version"
-	}
-	if offline > 0 && up.Outage != nil {
-		return "the offline ones are taken back; the changes of the other phases stay, and Theseus does not check " +
-			"that the previous version can read them"
-	}
-	return left
-}
-
 func beingRolledBack(up *model.Upgrade) string {
 	return fmt.Sprintf("the upgrade to %s is being rolled back, asked by %s", up.Archive.Version, up.Rollback)
 }
