@@ -630,6 +630,7 @@ components:
         Type: {type: string}
         Messages: {type: array, items: {type: string}, minItems: 1}
         Code: {type: integer, description: the HTTP status}
+        Awaits: {type: string, description: "what a staging waits for; only in a 404 whose Model is uploads"}
     BlobInfo:
       type: object
       properties:
@@ -788,6 +789,7 @@ components:
         Done: {type: integer, description: how many of its hosts have nothing left to do}
         By: {type: string, description: who has staged it}
         StartedBy: {type: string, description: who has started its last try; omitted for a run from before release 1.8}
+        OrderedBy: {type: string, description: "StartedBy and By in one text, for display"}
         TakenBack: {$ref: "#/components/schemas/TakenBack"}
         Undone: {type: boolean, description: "it has failed, and each failed turn was taken back; the hosts that were done keep their changes"}
         Starts: {type: integer, description: more than 1 if it was repeated}
@@ -901,6 +903,8 @@ components:
           description: null unless it is in maintenance
           oneOf: [{$ref: "#/components/schemas/Maintenance"}, {type: "null"}]
         State: {type: string, description: "its part in the current run or maintenance, for display"}
+        See: {type: string, description: "a command that explains State, which then ends with it"}
+        BriefState: {type: string, description: "State without that end; only with See"}
         Offline: {type: boolean, description: its member does not answer}
         Labels: {$ref: "#/components/schemas/Labels"}
         SharedAddresses:
@@ -1468,6 +1472,7 @@ components:
         at: {type: string, format: date-time}
         hosts: {type: array, items: {type: string}, description: names}
         whole: {type: boolean, description: these are all hosts that the patch has changed}
+        mark: {type: string, description: "taken back, or taken back in part; for display"}
     FailedMigration:
       type: object
       description: A migration that had failed when the run was rolled back, unstaged or repeated.
@@ -1494,6 +1499,7 @@ components:
         final-state: {type: string}
         by: {type: string, description: who staged it}
         started-by: {type: string, description: who started this try; omitted for a run from before release 1.8}
+        ordered-by: {type: string, description: "started-by and by in one text, for display"}
         taken-back: {$ref: "#/components/schemas/TakenBack"}
         staged: {type: string, format: date-time}
         started: {type: string, format: date-time, description: when the run began}
@@ -3188,6 +3194,7 @@ paths:
                         until: {type: string, format: date-time}
                         blackouts: {type: array, items: {type: string}, description: those that overlap it on a host of the schedule}
                   next-at: {type: string, format: date-time}
+                  next-run: {type: string, description: the ID of the run whose present wait next describes}
                   calls:
                     type: array
                     description: why a person is needed, the most urgent first
@@ -3202,6 +3209,7 @@ paths:
                         "on": {type: string, description: "the hosts on which to type the command, if that matters"}
                         text: {type: string, description: "the cause, the age of the oldest security update, and the command"}
                         summary: {type: string, description: the cause without the choices}
+                        lead: {type: string, description: the text without the choices and the command}
                         schedule: {type: string, description: "the schedule whose options a command has, unless it is the default one"}
                         version: {type: string, description: "the update that a command names, as NAME[=VERSION]"}
                         undo: {type: string, description: "the run that a command undoes, which may differ from run"}

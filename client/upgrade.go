@@ -301,6 +301,8 @@ type Upgrade struct {
 	AskedBy      string      `json:"asked-by"`  // the user who requested the rollback or stop; "" if none or unknown
 	Issues       []string    `json:"issues"`
 	Staging      string      `json:"staging"` // describes the next package while it is being staged
+	// StagingAwaits says what that staging waits for, as in "n3 to verify its copy".
+	StagingAwaits string `json:"staging-awaits,omitempty"`
 
 	Outcome model.Outcome `json:"outcome"` // "" until the upgrade has ended
 

@@ -22,6 +22,9 @@ type Host struct {
 	Labels      Labels       `json:",omitempty"`
 	// SharedAddresses holds those of its floating addresses that other hosts have too, which is a fault.
 	SharedAddresses []SharedAddress `json:",omitempty"`
+	// See is a command that explains State, which then ends with it. BriefState is State without that end.
+	See        string `json:",omitempty"`
+	BriefState string `json:",omitempty"`
 }
 
 // SharedAddress is a floating address that several hosts have at once.

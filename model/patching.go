@@ -14,9 +14,10 @@ type Patching struct {
 
 	Summary string         `json:"summary"`
 	Next    string         `json:"next"`
-	NextAt  string         `json:"next-at,omitempty"` // empty if the next step has no set time
-	Calls   []OperatorCall `json:"calls"`             // the most urgent first; empty if nobody is needed
-	Waits   []PatchWait    `json:"waits,omitempty"`   // those that need nobody, or not yet
+	NextAt  string         `json:"next-at,omitempty"`  // empty if the next step has no set time
+	NextRun string         `json:"next-run,omitempty"` // the ID of the run whose present wait Next describes
+	Calls   []OperatorCall `json:"calls"`              // the most urgent first; empty if nobody is needed
+	Waits   []PatchWait    `json:"waits,omitempty"`    // those that need nobody, or not yet
 
 	Windows []PatchWindow `json:"windows,omitempty"` // of the next six weeks, and at most eight for each schedule
 

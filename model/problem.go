@@ -28,6 +28,7 @@ type Problem struct {
 	Model    string   // the collection, such as "profiles"; may be empty
 	Key      string   // the object's key; may be empty
 	Messages []string // at least one
+	Awaits   string   // see Error.Awaits
 }
 
 // Problemf returns a Problem with one message. %w formats as in fmt.Errorf, but does not wrap the
@@ -61,6 +62,8 @@ type Error struct {
 	Type     string
 	Messages []string
 	Code     int
+	// Awaits says what a staging waits for, as in "n3 to verify its copy". Only a 404 about "uploads" may have it.
+	Awaits string `json:",omitempty"`
 }
 
 func (e *Error) Error() string { return strings.Join(e.Messages, "; ") }

@@ -19,6 +19,8 @@ type Run struct {
 	Ended   string  `json:",omitempty"`
 	// StartedBy is who has started its last try. A run from before release 1.8 has no record of that.
 	StartedBy string `json:",omitempty"`
+	// OrderedBy has StartedBy and By in one text, for display.
+	OrderedBy string `json:",omitempty"`
 	// TakenBack is set if a later undo has taken the updates of a patch back.
 	TakenBack *TakenBack `json:",omitempty"`
 	// Undone is set if the run has failed, and each failed turn was taken back. The hosts that were done keep their changes.

@@ -35,9 +35,10 @@ type KeptUpdates struct {
 type TakenBack struct {
 	Run   string   `json:"run"` // the ID of the last such undo
 	By    string   `json:"by"`
-	At    string   `json:"at"`    // RFC 3339
-	Hosts []string `json:"hosts"` // their names
-	Whole bool     `json:"whole"` // these are all hosts that the patch has changed
+	At    string   `json:"at"`             // RFC 3339
+	Hosts []string `json:"hosts"`          // their names
+	Whole bool     `json:"whole"`          // these are all hosts that the patch has changed
+	Mark  string   `json:"mark,omitempty"` // for display: "taken back", or "taken back in part"
 }
 
 // LeftDown records that a service was unhealthy on a host after its failed turn, when the run left the record. It lasts until

@@ -46,6 +46,7 @@ type OperatorCall struct {
 	// The remaining fields let a program offer the commands without reading them. Release 1.5 sends none.
 
 	Summary  string `json:"summary,omitempty"`  // Cause without the choices
+	Lead     string `json:"lead,omitempty"`     // Text without the choices and the command; from release 1.8 on
 	Schedule string `json:"schedule,omitempty"` // the name of the schedule whose options a command has; "" also for the default one
 	Version  string `json:"version,omitempty"`  // the update that a command names, as NAME[=VERSION]
 	Undo     string `json:"undo,omitempty"`     // the ID of the run that a command undoes, which may differ from Run

@@ -62,6 +62,7 @@ func (s *Router) explain(h http.Header, r *http.Request, err error) (int, any) {
 	switch translated := s.translate(err); {
 	case errors.As(translated, &problem):
 		e.Code, e.Messages = statusOf(problem.Kind), problem.Messages
+		e.Awaits = problem.Awaits
 		if problem.Model != "" {
 			e.Model, e.Key = problem.Model, problem.Key
 		}

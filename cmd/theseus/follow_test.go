@@ -92,6 +92,7 @@ func TestStage_SaysWhyItWaits(t *testing.T) {
 		first = append(first, refusal("uploads", own, text+remedy))
 		next = append(next, fmt.Sprintf(`{"Params":{"status":"finished","completed":true,"staging":%q}}`, text))
 	}
+	typed := fmt.Sprintf(`{"Model":"uploads","Key":%q,"Messages":["busy"],"Code":404,"Awaits":"n3 to verify its copy"}`, own)
 	file := filepath.Join(t.TempDir(), "p.zip")
 	if err := os.WriteFile(file, []byte("zip"), 0o600); err != nil {
 		t.Fatal(err)
@@ -104,6 +105,7 @@ func TestStage_SaysWhyItWaits(t *testing.T) {
 		"a file":                    {file, first, copied + slow},
 		"stdin":                     {"-", first, copied + slow},
 		"after a completed upgrade": {file, next, copied + slow},
+		"in other words":            {file, []string{typed, typed, typed}, copied + slow},
 		"behind another package":    {file, []string{refusal("uploads", "ab", begun)}, "waiting: " + begun + "\n"},
 		"not accepted": {"-", []string{refusal("profiles", "", "nothing is staged")},
 			"waiting: the cluster has not accepted the package yet; " +

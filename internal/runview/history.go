@@ -23,6 +23,7 @@ type Past struct {
 	AskedBy string        `json:"asked-by,omitempty"` // the user who requested the rollback or the stop
 	// StartedBy is unknown for a run from before protocol level 13.
 	StartedBy string           `json:"started-by,omitempty"`
+	OrderedBy string           `json:"ordered-by,omitempty"` // StartedBy and By, for display
 	TakenBack *model.TakenBack `json:"taken-back,omitempty"`
 
 	Restart bool           `json:"restart,omitempty"` // a rolling restart of the service

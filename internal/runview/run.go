@@ -27,6 +27,7 @@ type Run struct {
 	Progress  int           `json:"progress"`      // percent
 	Started   string        `json:"started,omitzero"`
 	Runs      int           `json:"runs,omitzero"` // the number of starts
+	Staged    string        `json:"staged,omitzero"`
 	StagedBy  string        `json:"staged-by,omitzero"`
 	StartedBy string        `json:"started-by,omitzero"` // unknown for a run from before protocol level 13
 
@@ -43,6 +44,7 @@ type Run struct {
 
 	WorkingNode   string      `json:"working-node,omitzero"` // the API address of a member with a turn
 	WorkingState  string      `json:"working-state,omitzero"`
+	RollbackStep  string      `json:"rollback-step,omitzero"` // WorkingState in a rollback, without naming that
 	ExpectedEnd   string      `json:"expected-end,omitzero"`
 	WaitingFor    *WaitingFor `json:"waiting-for,omitzero"`
 	Causes        []Cause     `json:"causes,omitzero"`  // of the wait, as far as they are typed; see AllCauses
@@ -63,6 +65,7 @@ type Run struct {
 	RollBack         string            `json:"roll-back,omitzero"`
 	RollbackPossible bool              `json:"rollback-possible"`
 	Staging          string            `json:"staging,omitzero"` // describes the next package while it is being staged
+	StagingAwaits    string            `json:"staging-awaits,omitzero"`
 
 	// These are for packages and services.
 	Migration      *model.MigrationReport `json:"migration,omitzero"` // set by package status

@@ -28,7 +28,7 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 	starts, force := startable(p, voters)
 	offer(starts, report.StartAction(up, force))
 	offer(up.Schedule != nil || rollout.MovesBack(up), report.CancelAction(up))
-	offer(change(resumable), report.ResumeAction())
+	offer(change(resumable), report.ResumeAction(up))
 	offer(change(pausable) && !up.Stop, report.PauseAction())
 	offer(rollout.HeldAtPoint(up) && !rollout.Resting(up) || change(completable) && nothingLeftBehind(p), report.CompleteAction(up))
 	offer(change(reversible) && (up.Phase != model.PhaseFailed || up.Back != model.BackDone && report.RanTarget(p) || up.Outage.BarsRollback()), report.RollbackAction(p))

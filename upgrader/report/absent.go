@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -31,6 +30,15 @@ func Absent(p ledger.Picture) (what, remedy string) {
 func stagingText(p ledger.Picture) string {
 	s := p.Staging
 	text := fmt.Sprintf("%s is being staged by %s through %s since %s", s.Archive.Title(), s.Uploader, p.Members[s.Receiver].Name, s.Started)
+	if awaited := stagingAwaits(p); awaited != "" {
+		text += ", and waits for " + awaited
+	}
+	return text
+}
+
+// stagingAwaits returns what the current staging waits for, or "" if it waits for no member.
+func stagingAwaits(p ledger.Picture) string {
+	s := p.Staging
 	votes := s.Answers
 	if s.Sealed {
 		votes = s.Attests
@@ -44,13 +52,13 @@ func stagingText(p ledger.Picture) string {
 	natural.Sort(late)
 	switch {
 	case len(late) == 0:
-		return text
+		return ""
 	case !s.Sealed:
-		return text + legacy.StagingWaitsFor + strings.Join(late, ", ") + " to report free space"
+		return strings.Join(late, ", ") + " to report free space"
 	case len(late) == 1:
-		return text + legacy.StagingWaitsFor + late[0] + " to verify its copy"
+		return late[0] + " to verify its copy"
 	}
-	return text + legacy.StagingWaitsFor + strings.Join(late, ", ") + " to verify their copies"
+	return strings.Join(late, ", ") + " to verify their copies"
 }
 
 // RefuseAbsent returns the error for an operation that needs an upgrade on record. During a staging, the
@@ -59,6 +67,7 @@ func RefuseAbsent(p ledger.Picture) error {
 	what, remedy := Absent(p)
 	refusal := model.Problemf(model.NotFound, "%s: %s", what, remedy)
 	if p.Staging != nil {
+		refusal.Awaits = stagingAwaits(p)
 		return refusal.About("uploads", p.Staging.Archive.Digest)
 	}
 	return refusal.About("profiles", model.TrackingProfile)

@@ -43,4 +43,7 @@ func TestAbsent_AwaitedMembers(t *testing.T) {
 	if what, _ := Absent(p); !strings.HasSuffix(what, "waits for n2, n10 to report free space") {
 		t.Error(what)
 	}
+	if awaits := RefuseAbsent(p).(*model.Problem).Awaits; awaits != "n2, n10 to report free space" {
+		t.Errorf("the refusal awaits %q", awaits)
+	}
 }

@@ -55,7 +55,6 @@ func (a Action) For(up *model.Upgrade) Action {
 		a.Command = command
 		a.Method = "POST"
 		a.Path = "/api/v3/runs/" + up.ID + "/" + words[2]
-		a.Effect = strings.Replace(a.Effect, "the upgrade", "the run", 1)
 	}
 	return a
 }
@@ -84,9 +83,9 @@ func CancelAction(up *model.Upgrade) Action {
 	return actionOf("cancel", "DELETE", "run", "the rollback is cancelled, and the upgrade continues", "rollback")
 }
 
-// ResumeAction returns the action that resumes a paused upgrade.
-func ResumeAction() Action {
-	return actionOf("resume", "POST", "resume", "the upgrade continues where it paused", "pause")
+// ResumeAction returns the action that resumes a paused run.
+func ResumeAction(up *model.Upgrade) Action {
+	return actionOf("resume", "POST", "resume", "the "+Noun(up)+" continues where it paused", "pause")
 }
 
 // PauseAction returns the action that pauses after the current step.

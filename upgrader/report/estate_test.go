@@ -21,12 +21,12 @@ func TestWorking_AfterBake(t *testing.T) {
 	p := afterBake()
 	for passed, bakes := range map[time.Duration]bool{time.Minute: true, time.Hour: false} {
 		p.Upgrade.Bake.Passed = passed
-		if _, state := working(p); (state == "the first hosts bake") != bakes {
+		if _, state := working(p, ""); (state == "the first hosts bake") != bakes {
 			t.Errorf("after %s: %s", passed, state)
 		}
 	}
 	p.Upgrade.Bake.Wait = &model.BakeWait{Cause: model.BakeApproval}
-	if _, state := working(p); !strings.HasSuffix(state, "wait for an approval") {
+	if _, state := working(p, ""); !strings.HasSuffix(state, "wait for an approval") {
 		t.Errorf("without an approval: %s", state)
 	}
 }

@@ -167,7 +167,7 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 	return Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
-		Outcome: pastOutcome(u), AskedBy: askedBy(&u), StartedBy: u.StartedBy,
+		Outcome: pastOutcome(u), AskedBy: askedBy(&u), StartedBy: u.StartedBy, OrderedBy: orderers(&u),
 		Restart: u.Archive.Restart, Hosts: u.Archive.Hosts, FromLabel: from, ToLabel: to}
 }
 

@@ -57,8 +57,21 @@ func namesOnly(members map[string]model.Member) map[string]model.Member {
 // takenBack returns the mark of a patch that an undo among p.Past has taken back, or nil.
 func takenBack(p ledger.Picture, patch *model.Upgrade) *model.TakenBack {
 	mark := received.TakenBack(patch, p.Past)
-	if mark != nil {
-		mark.Hosts = shownNames(p, mark.Hosts)
+	if mark == nil {
+		return nil
+	}
+	mark.Hosts = shownNames(p, mark.Hosts)
+	mark.Mark = "taken back"
+	if !mark.Whole {
+		mark.Mark += " in part"
 	}
 	return mark
+}
+
+// orderers names who has started a run, if that is known, and who has staged it if that is somebody else.
+func orderers(up *model.Upgrade) string {
+	if up.StartedBy == "" || up.StartedBy == up.By {
+		return up.By
+	}
+	return up.StartedBy + " (staged by " + up.By + ")"
 }

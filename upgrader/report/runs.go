@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -37,8 +36,9 @@ func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
 }
 
 func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
-	r := model.Run{ID: up.ID, Kind: kind.Noun(up), Hosts: []string{}, Title: strings.TrimPrefix(runName(up), "the "),
-		By: up.By, StartedBy: up.StartedBy, Starts: up.Runs, Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
+	r := model.Run{ID: up.ID, Kind: kind.Noun(up), Hosts: []string{}, Title: kind.Of(up).Label(up.Archive),
+		By: up.By, StartedBy: up.StartedBy, OrderedBy: orderers(up), Starts: up.Runs,
+		Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
 	unfinished := map[string]bool{} // a host has one row for each service
 	for _, row := range up.Members {
 		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row) || dispatch.LeftBehind(row)

@@ -50,6 +50,7 @@ func recordedView(p ledger.Picture) runview.Run {
 		Nodes:      nodes(p),
 		Transcript: append([]string{}, up.Transcript...),
 		HandOvers:  handOversOf(up),
+		Staged:     up.Staged,
 		StagedBy:   up.By,
 		StartedBy:  up.StartedBy,
 		Restart:    up.Archive.Restart,
@@ -72,8 +73,12 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	if r.Ended() {
 		r.FinalState = finalNow(up, p.Shown())
 	}
-	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
-		r.WorkingNode, r.WorkingState = working(p)
+	switch up.Phase {
+	case model.PhaseRolling:
+		r.WorkingNode, r.WorkingState = working(p, "")
+	case model.PhaseReverting:
+		r.WorkingNode, r.WorkingState = working(p, rollbackText(pass.Shown(up)))
+		_, r.RollbackStep = working(p, "")
 	}
 	r.RollbackWarning = rollbackWarning(up)
 	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
@@ -112,6 +117,7 @@ func addRequests(r *runview.Run, p ledger.Picture) {
 	}
 	if p.Staging != nil { // the next package is being staged
 		r.Staging = stagingText(p)
+		r.StagingAwaits = stagingAwaits(p)
 	}
 	if s := up.Schedule; s != nil {
 		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: runview.PastOptions(optionsOf(s.Options, p.Members))}

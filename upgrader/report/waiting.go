@@ -20,13 +20,10 @@ import (
 
 // This file describes what an upgrade waits for. Every wait must have a description.
 
-// working returns the API address and the state of the member that has the turn.
-func working(p ledger.Picture) (api, state string) {
+// working returns the API address and the state of the member that has the turn. whole precedes the steps of a rollback.
+func working(p ledger.Picture, whole string) (api, state string) {
 	up := pass.Shown(p.Upgrade)
-	row, whole := rollout.TurnOf(up), ""
-	if up.Phase == model.PhaseReverting {
-		whole = rollbackText(up)
-	}
+	row := rollout.TurnOf(up)
 	if p.NoLeader != "" {
 		return "", whole + p.NoLeader
 	}

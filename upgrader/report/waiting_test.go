@@ -102,7 +102,7 @@ func TestWaiting_NoLeader(t *testing.T) {
 		if w.Why != why || w.Until != "" || slices.Contains(w.Options, choosePause) || slices.Contains(w.Options, chooseBack) {
 			t.Errorf("phase %s: %+v", u.Phase, w)
 		}
-		if _, state := working(p); u.Phase == model.PhaseRolling && state != why {
+		if _, state := working(p, ""); u.Phase == model.PhaseRolling && state != why {
 			t.Errorf("working state %q", state)
 		}
 	}

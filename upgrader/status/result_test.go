@@ -122,6 +122,9 @@ func TestHistory_RepeatedPatch(t *testing.T) {
 	first, second := p.past("p"), p.past("p-2")
 	wantText(t, first.Summary, "The patch failed on n1.", "Cause: db has failed")
 	wantText(t, second.Summary, "Patched 2 hosts: 3 updates installed.", "n1: done: 3 updates installed")
+	if second.OrderedBy != "bob (staged by eve)" {
+		t.Errorf("ordered by %s", second.OrderedBy)
+	}
 	if first.StartedBy != "eve" || second.By != "eve" || second.StartedBy != "bob" {
 		t.Errorf("started by %s; then staged by %s, and started by %s", first.StartedBy, second.By, second.StartedBy)
 	}

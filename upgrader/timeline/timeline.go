@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/trace"
@@ -85,7 +84,7 @@ func (t *Timeline) upgrade(before, up *model.Upgrade) {
 	}
 	if before.Ended == "" && up.Ended != "" {
 		s := between(up.Started, up.Ended)
-		s.Place, s.Name = t.whole(up), strings.TrimPrefix(kind.Of(up).Name(up.Archive), "the ")
+		s.Place, s.Name = t.whole(up), kind.Of(up).Label(up.Archive)
 		s.Set("theseus.upgrade", up.ID)
 		s.Set("theseus.from", up.From)
 		if requested := up.Asked != "" && up.Back == model.BackDone; up.Phase == model.PhaseFailed && !requested {

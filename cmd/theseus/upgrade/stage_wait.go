@@ -1,9 +1,9 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/client"
@@ -46,15 +46,15 @@ func (w *uploadWaits) explain(ctx context.Context, interval time.Duration) {
 // cause asks the cluster why the upload stands still. It returns "" if there is nothing to add.
 func (w *uploadWaits) cause(ctx context.Context) string {
 	u, err := w.api.Upgrade(ctx, false) // the upload reports any failure of the member
-	staging, digest := u.Staging, ""
+	staging, awaited, digest := u.Staging, u.StagingAwaits, ""
 	if e, is := errors.AsType[*model.Error](err); is && e.Model == "uploads" {
-		staging, digest = strings.Join(e.Messages, "; "), e.Key
+		staging, awaited, digest = e.Error(), e.Awaits, e.Key
 	}
 	switch {
 	case staging == "" && w.told == "":
 		return "the cluster has not accepted the package yet; every member is asked first, and a silent one delays that"
 	case staging != "" && w.owns(digest):
-		return w.ownCause(legacy.StagingAwaits(staging))
+		return w.ownCause(cmp.Or(awaited, legacy.StagingAwaits(staging)))
 	}
 	return staging
 }

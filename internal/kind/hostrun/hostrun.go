@@ -14,7 +14,7 @@ var Kind = spec.Kind{
 	ID: "hosts", Level: 8,
 	Marks:   func(a model.Archive) bool { return a.Hosts != nil },
 	Traits:  spec.Traits{AnyProcessResumes: true, TakesHost: true, Supersedes: true},
-	Answers: answers{spec.Basic{Title: name}},
+	Answers: answers{spec.Basic{Title: title}},
 	Phrases: spec.Phrases{
 		Check: "the checks and downloads", OwnCheck: "its checks and downloads", Checks: "all checks",
 		NoRollback:      "a patch or a reboot cannot be undone as a whole; a host that was enabled with --undo takes its own failed turn back",
@@ -30,7 +30,7 @@ func Updates(up *model.Upgrade) bool {
 	return Is(up) && up.Archive.Hosts.Patch && !up.Archive.Hosts.Undo
 }
 
-func name(a model.Archive) string { return "the " + a.Hosts.Title() }
+func title(a model.Archive) string { return a.Hosts.Title() }
 
 type answers struct{ spec.Basic }
 

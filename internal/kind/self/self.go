@@ -14,7 +14,7 @@ import (
 var Kind = spec.Kind{
 	ID:      "upgrade",
 	Traits:  spec.Traits{RestartsMember: true, MovesCluster: true, HasPackage: true, CanRevert: true},
-	Answers: answers{spec.Basic{Title: Name}},
+	Answers: answers{spec.Basic{Title: Title}},
 	Phrases: spec.Phrases{
 		Check: "the trial run", OwnCheck: "its trial run", Checks: "all trial runs",
 		Rollback:        "every member is reverted to its previous binary, the leader last",
@@ -29,8 +29,8 @@ var Kind = spec.Kind{
 	},
 }
 
-// Name names an upgrade.
-func Name(a model.Archive) string { return "the upgrade to " + a.Title() }
+// Title names an upgrade, without an article.
+func Title(a model.Archive) string { return "upgrade to " + a.Title() }
 
 type answers struct{ spec.Basic }
 

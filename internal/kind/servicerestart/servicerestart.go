@@ -14,7 +14,7 @@ var Kind = spec.Kind{
 	ID: "service-restart", Level: 7,
 	Marks:   func(a model.Archive) bool { return a.OfServices() && a.Restart },
 	Traits:  spec.Traits{AnyProcessResumes: true, HasPasses: true},
-	Answers: answers{serviceupgrade.Answers{Basic: spec.Basic{Title: name}}},
+	Answers: answers{serviceupgrade.Answers{Basic: spec.Basic{Title: title}}},
 	Phrases: phrases(),
 }
 
@@ -24,7 +24,7 @@ func phrases() spec.Phrases {
 	return p
 }
 
-func name(a model.Archive) string { return "the restart of " + a.Service }
+func title(a model.Archive) string { return "restart of " + a.Service }
 
 type answers struct{ serviceupgrade.Answers }
 
@@ -37,7 +37,7 @@ func (k answers) Reserves(up *model.Upgrade, host string) bool {
 	return up.Phase == model.PhaseFinished && k.Answers.Reserves(up, host)
 }
 
-func (answers) Subject(a model.Archive, _, _ string) string { return name(a) }
+func (k answers) Subject(a model.Archive, _, _ string) string { return k.Name(a) }
 
 func (k answers) Turn(up *model.Upgrade, row model.Progress, host string) string {
 	if row.Step == model.StepLeaving {

@@ -17,7 +17,7 @@ var Kind = spec.Kind{
 	ID: "service-upgrade", Level: 7,
 	Marks:   func(a model.Archive) bool { return a.OfServices() && !a.Restart },
 	Traits:  spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
-	Answers: Answers{spec.Basic{Title: self.Name}},
+	Answers: Answers{spec.Basic{Title: self.Title}},
 	Phrases: spec.Phrases{
 		Check: "the checks", OwnCheck: "its trial run", Checks: "all checks",
 		Rollback:        "every host is reverted to its previous version, one at a time",

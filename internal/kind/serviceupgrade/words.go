@@ -27,7 +27,7 @@ func (Answers) Start(a model.Archive) string {
 }
 
 func (Answers) Complete(a model.Archive) string {
-	return self.Name(a) + " cannot be rolled back any more"
+	return self.Kind.Name(a) + " cannot be rolled back any more"
 }
 
 func (Answers) Step(up *model.Upgrade, row model.Progress, u spec.Unit) string {

@@ -10,7 +10,7 @@ import (
 
 // Basic has the Answers of the simplest kind of run: it has no package and no versions, and gives each host one turn.
 type Basic struct {
-	// Title is the result of Name, and is used in the other lines.
+	// Title is the result of Label, and is used in the other lines.
 	Title func(a model.Archive) string
 }
 
@@ -35,17 +35,18 @@ func (Basic) Idle(model.Progress) bool                   { return false }
 func (Basic) LeavesSilentHosts(model.Archive) bool       { return false }
 func (Basic) Carried(w model.HostWork) model.HostWork    { return w }
 func (Basic) Recovered(model.Progress) bool              { return false }
-func (b Basic) Work(a model.Archive) string              { return b.Title(a) }
+func (b Basic) Work(a model.Archive) string              { return b.Name(a) }
 func (Basic) Reserves(*model.Upgrade, string) bool       { return false }
 func (Basic) MayReboot(model.Archive) bool               { return false }
 func (Basic) Reboots(model.Archive, model.Progress) bool { return false }
 
-func (b Basic) Name(a model.Archive) string                          { return b.Title(a) }
+func (b Basic) Name(a model.Archive) string                          { return "the " + b.Title(a) }
+func (b Basic) Label(a model.Archive) string                         { return b.Title(a) }
 func (Basic) Variant(model.Archive) string                           { return "" }
-func (b Basic) Subject(a model.Archive, _, _ string) string          { return b.Title(a) }
-func (b Basic) Change(a model.Archive, _, _, _ string) string        { return b.Title(a) }
-func (b Basic) Complete(a model.Archive) string                      { return b.Title(a) + " ends" }
-func (b Basic) Completed(a model.Archive, _ string) string           { return b.Title(a) }
+func (b Basic) Subject(a model.Archive, _, _ string) string          { return b.Name(a) }
+func (b Basic) Change(a model.Archive, _, _, _ string) string        { return b.Name(a) }
+func (b Basic) Complete(a model.Archive) string                      { return b.Name(a) + " ends" }
+func (b Basic) Completed(a model.Archive, _ string) string           { return b.Name(a) }
 func (Basic) Checked(*model.Upgrade, map[string]model.Member) string { return "" }
 func (Basic) Repeats(*model.Upgrade) bool                            { return false }
 func (Basic) Attention(*model.Upgrade) Attention                     { return Attention{} }
@@ -53,7 +54,7 @@ func (Basic) ApprovedBy(*model.Upgrade, model.Act) bool              { return fa
 func (Basic) AddToReceipt(*model.Upgrade, *model.Receipt)            {}
 
 func (b Basic) Start(a model.Archive) string {
-	return "the hosts that are not done are checked again, and " + b.Title(a) + " continues"
+	return "the hosts that are not done are checked again, and " + b.Name(a) + " continues"
 }
 
 func (Basic) Step(_ *model.Upgrade, row model.Progress, _ Unit) string {
@@ -89,7 +90,7 @@ func (Basic) NextTurn(*model.Upgrade) string {
 func (Basic) Verification(_, limit string) string { return "a last health check on every host" + limit }
 
 func (b Basic) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
-	return b.Title(up.Archive) + " has reached " + EveryHost(but)
+	return b.Name(up.Archive) + " has reached " + EveryHost(but)
 }
 
 func (Basic) Reverted(_ model.Progress, host, from, to string) string {

@@ -10,6 +10,8 @@ import (
 type Words interface {
 	// Name names a run, as in "the upgrade to 1.2.0".
 	Name(a model.Archive) string
+	// Label is Name without its article.
+	Label(a model.Archive) string
 	// Variant returns the word for a run if its kind has several, as "patch" or "reboot", or else "".
 	Variant(a model.Archive) string
 	// Subject names a run in a notification, by its two versions.

@@ -70,8 +70,12 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 			status.Warnings = []string{"a quick list waits less than a second for a member; --quick=false waits longer"}
 		}
 		h := model.Host{Name: m.Name, HostStatus: status.HostStatus, Leads: append([]string{}, status.Leads...), Offline: !answered, State: state(p, id, time.Now())}
-		if patchedSince(runOf(p, id), h.Undo) && p.MaintenanceOf(id) == nil {
+		switch up := runOf(p, id); {
+		case up == nil, p.MaintenanceOf(id) != nil:
+		case patchedSince(up, h.Undo):
 			h.State = ""
+		case failedIn(up, id):
+			h.See = "theseus run why " + target.Short(up.ID)
 		}
 		if h.State == "" && len(status.Unhealthy) > 0 {
 			h.State = "unhealthy: " + strings.Join(status.Unhealthy, ", ")
@@ -89,6 +93,12 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 	}
 	slices.SortFunc(all, func(a, b model.Host) int { return natural.Compare(a.Name, b.Name) })
 	markShared(all)
+	for i, h := range all {
+		if h.See != "" {
+			all[i].BriefState = h.State
+			all[i].State += ": see `" + h.See + "`"
+		}
+	}
 	return all, ctx.Err()
 }
 
@@ -108,11 +118,11 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		since := timetext.Stored(cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since))
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed && hostrun.TakenBack(row):
-		return "undone: see `theseus run why " + target.Short(up.ID) + "`"
+		return "undone"
 	case row.Step == model.StepFailed && !hostrun.Kind.LeftIll(row):
-		return "failed, and healthy again: see `theseus run why " + target.Short(up.ID) + "`"
-	case row.Step == model.StepFailed, dispatch.LeftBehind(row):
-		return "failed: see `theseus run why " + target.Short(up.ID) + "`"
+		return "failed, and healthy again"
+	case failedIn(up, id):
+		return "failed"
 	case rollout.Finished(row) && dispatch.BakeTimeLeft(up) && slices.Contains(up.Options.First, id):
 		return "bakes"
 	case rollout.Finished(row):
@@ -135,9 +145,16 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	return "waits"
 }
 
+// failedIn reports whether a host's turn in a run has ended in a failure.
+func failedIn(up *model.Upgrade, id string) bool {
+	row := *up.Member(id)
+	failed := row.Step == model.StepFailed || dispatch.LeftBehind(row)
+	return failed && up.TurnOf(id) == nil
+}
+
 // patchedSince reports whether a run was undone, and the host has had a later patch.
 func patchedSince(up *model.Upgrade, last *model.UndoStatus) bool {
-	return up != nil && hostrun.Undone(up) && last != nil && last.Patched > up.Ended
+	return hostrun.Undone(up) && last != nil && last.Patched > up.Ended
 }
 
 // runOf returns the unfinished patch or reboot that matters most to a host, or nil: that of its turn, else one in which

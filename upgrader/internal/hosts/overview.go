@@ -49,6 +49,10 @@ func (f facts) patching() model.Patching {
 		earliest := o.Next == "" || w.Until < o.NextAt // a step without a set time comes first
 		if w.row.after.due == nil && earliest {
 			o.Next, o.NextAt = f.fill(w.row.text, w), w.Until
+			o.NextRun = ""
+			if w.Why != "" {
+				o.NextRun = w.Run
+			}
 		}
 	}
 	o.Next = cmp.Or(o.Next, "nothing: there is no schedule; `theseus host schedule` sets one")

@@ -140,11 +140,12 @@ func (f facts) call(w wait, o model.Patching) model.OperatorCall {
 		call.Wait.Choices = append(call.Wait.Choices, choice)
 		call.Cause += choice.String()
 	}
-	text := call.Cause
+	var age string
 	if o.SecuritySince != "" { // otherwise there may still be fixes that no source marks
-		text += "; " + securityAge(o, f.now)
+		age = "; " + securityAge(o, f.now)
 	}
-	call.Text = fmt.Sprintf("%s. %s `%s`", text, verb, call.Command)
+	call.Lead = fmt.Sprintf("%s%s. %s", call.Summary, age, verb)
+	call.Text = fmt.Sprintf("%s%s. %s `%s`", call.Cause, age, verb, call.Command)
 	return call
 }
 

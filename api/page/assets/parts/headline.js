@@ -30,7 +30,7 @@ const hostWork = { patch: "Patching the hosts", reboot: "Rebooting the hosts", u
 
 function atWork(upgrade, members) {
   const { of, from, to } = namesOf(upgrade);
-  const doing = upgrade["working-state"]?.replace(/^rolling back[^:]*: /, "");
+  const doing = upgrade["rollback-step"] ?? upgrade["working-state"];
   if (upgrade.status === "staged" && upgrade.hosts) return { title: "An offline patch of the hosts is staged", more: "Nothing has changed yet." };
   if (upgrade.status === "staged") return { title: `${of}${to} is staged on ${all(members)}`, more: "Every member has verified its own copy. Nothing has changed yet." };
   if (upgrade.paused) return { title: `Paused by ${upgrade.paused.by}`, more: doing };

@@ -27,8 +27,6 @@ function Signer({ made }) {
   return html`<${Icon} name=${made.trusted ? "check" : "warning"} />key ${made.signer}, ${made.trusted ? `trusted as ${names}` : "not trusted"}`;
 }
 
-// Staged shows who staged the package and when, from the transcript's first line, unless that line was trimmed.
 function Staged({ upgrade }) {
-  const said = /^(\S+) staged .* by ([^:]+)/.exec(upgrade.transcript[0]);
-  return said && html`staged by ${said[2]} at <${Moment} at=${said[1]} />`;
+  return upgrade.staged && html`staged by ${upgrade["staged-by"]} at <${Moment} at=${upgrade.staged} />`;
 }

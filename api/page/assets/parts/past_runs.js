@@ -14,19 +14,13 @@ import { Unknown } from "./unknown.js";
 export const UndoRun = ({ id, look, desk }) =>
   html`<${Open} desk=${desk} label="Undo this patch" of=${shortID(id)} look=${look} dialog=${HostRun} noun="undo" run=${id} />`;
 
-// orderers names who has started a run, and who has staged it if that is somebody else.
-export const orderers = (staged, started) => (started && started !== staged ? `${started} (staged by ${staged})` : staged);
-
 // markOf follows the outcome of a patch.
-export function markOf(takenBack) {
-  if (!takenBack) return "";
-  return takenBack.whole ? ", taken back" : ", taken back in part";
-}
+export const markOf = (takenBack) => (takenBack ? `, ${takenBack.mark}` : "");
 
 export function PastRuns({ desk, news }) {
   const read = useRead(desk.session, "runs", 15000, news);
   const rows = (read.data ?? []).filter((run) => !run.Open).map((run) => html`<li key=${run.ID}>
-    <div><p><b>${run.Title}: ${stateWord(run.State)}${markOf(run.TakenBack)}</b> <small><${Moment} at=${run.Ended} />, by ${orderers(run.By, run.StartedBy)}</small></p>
+    <div><p><b>${run.Title}: ${stateWord(run.State)}${markOf(run.TakenBack)}</b> <small><${Moment} at=${run.Ended} />, by ${run.OrderedBy}</small></p>
       <p class="work"><code>${shortID(run.ID)}</code> · <${Prose} text=${run.Detail ?? ""} /></p></div>
     ${run.Kind === "patch" && !run.TakenBack?.whole && html`<${UndoRun} id=${run.ID} look="small" desk=${desk} />`}
   </li>`);

@@ -8,13 +8,13 @@ import { Prose } from "./prose.js";
 // It skips what the summary on the same screen has.
 export function WorkNotes({ work, summary }) {
   const [before, after] = [work.before?.kernel, work.after?.kernel];
-  const isNew = (text) => text && !summary?.notes?.some((note) => text.endsWith(note.text));
+  const isNew = (text) => text && !summary?.notes?.some((note) => note.text === text);
   return [
     after && after !== before && `kernel ${before} → ${after}`,
     work["left-out"] && !summary?.["left-out"] && `left out: ${few(work["left-out"])}`,
     work.stale && !(summary && work.after) && `old code stays in ${few(work.stale)}`,
     ...undoNotes(work),
-    ...(work.warnings ?? []).map((text) => `warning: ${text}`),
+    ...(work.warnings ?? []).filter(isNew).map((text) => `warning: ${text}`),
     work["needs-reboot"],
   ].filter(isNew).map((text) => html`<p class="work" key=${text}><${Prose} plain text=${text} /></p>`);
 }

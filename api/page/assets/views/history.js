@@ -6,7 +6,7 @@ import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Panel } from "../parts/panel.js";
-import { markOf, orderers, UndoRun } from "../parts/past_runs.js";
+import { markOf, UndoRun } from "../parts/past_runs.js";
 import { Point } from "../parts/point.js";
 import { Rail } from "../parts/rail.js";
 import { Replay } from "../parts/replay.js";
@@ -34,7 +34,7 @@ export function History({ seen, session, item }) {
       <thead><tr><th>Run</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>
         <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${titleOf(past)}</button></td>
-        <td><${Moment} at=${past.ended} /></td><td class="wide">${orderers(past.by, past["started-by"])}</td><td class="wide">${span(millis(past.took))}</td>
+        <td><${Moment} at=${past.ended} /></td><td class="wide">${past["ordered-by"]}</td><td class="wide">${span(millis(past.took))}</td>
         <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${stateWord(past.outcome)}${markOf(past["taken-back"])}</td></tr>`)}</tbody>
     </table></section>`}
     ${id && html`<${Past} key=${id} id=${id} session=${session} news=${seen.news.transcript} />`}`;
@@ -52,7 +52,7 @@ function Past({ id, session, news }) {
   const impacted = past.members.some((member) => member.impact);
   return html`${unread}
     <${Panel} title=${titleOf(past)}>
-      <p><b>${summary.headline}</b> <small>By ${orderers(past.by, past["started-by"])}.</small></p>
+      <p><b>${summary.headline}</b> <small>By ${past["ordered-by"]}.</small></p>
       <${Summary} summary=${summary} session=${session} past />
       <${Replay} past=${past} lines=${forPeople(lines)} /><${Timeline} past=${past} lines=${lines} />
       ${past.hosts?.patch && !past.hosts.undo && !past["taken-back"]?.whole && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>

@@ -95,9 +95,9 @@ func hostListTable(w io.Writer, all []model.Host) {
 	var rows [][]string
 	for _, h := range all {
 		own := statusNotes(w, h)
-		if state, command, found := strings.Cut(h.State, ": see `theseus run "); found && h.Maintenance == nil { // a cell would fold it
-			h.State = state
-			own = slices.Insert(own, 0, "see `theseus run "+command)
+		if h.See != "" { // a cell would fold it
+			h.State = h.BriefState
+			own = slices.Insert(own, 0, "see `"+h.See+"`")
 		}
 		rows = append(rows, []string{h.Name, table.OrDash(label.Join(h.Labels)), table.OrDash(h.Leads...),
 			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h),

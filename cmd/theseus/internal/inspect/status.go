@@ -350,12 +350,8 @@ func (o *overview) printSummary(w io.Writer) {
 // nextIsRun reports whether the next step of patching is the wait of the run, which has its own rows.
 func (o *overview) nextIsRun(p model.Patching) bool {
 	endsThen := func(c runview.Cause) bool { return c.Until != "" && c.Until == p.NextAt }
-	if slices.ContainsFunc(o.causes, endsThen) {
-		return true
-	}
-	return slices.ContainsFunc(p.Waits, func(w model.PatchWait) bool {
-		return w.Run == o.run.ID && w.Why != "" && strings.Contains(p.Next, w.Why)
-	})
+	ofRun := p.NextRun != "" && p.NextRun == o.run.ID
+	return ofRun || slices.ContainsFunc(o.causes, endsThen)
 }
 
 func (o *overview) printMembers(w io.Writer) {

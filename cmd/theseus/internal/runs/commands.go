@@ -66,9 +66,11 @@ func ListTable(w io.Writer, raw json.RawMessage) error {
 		if table.Wide(w) {
 			id = r.ID
 		}
-		title := strings.Replace(runTitle(r), " of the hosts", "", 1)
-		rows = append(rows, []string{id, title, state, fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
-			table.Seconds(r.Started), orderers(r.By, r.StartedBy), strings.Join(r.Hosts, ","), r.Detail})
+		if plain := (model.HostRun{Patch: r.Kind == "patch"}); r.Title == plain.Title() {
+			r.Title = plain.Noun() // the next columns have the hosts
+		}
+		rows = append(rows, []string{id, runTitle(r), state, fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
+			table.Seconds(r.Started), cmp.Or(r.OrderedBy, r.By), strings.Join(r.Hosts, ","), r.Detail})
 	}
 	table.CutLast(w, head, rows)
 	table.Grid(w, head, rows)

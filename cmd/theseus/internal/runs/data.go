@@ -122,19 +122,19 @@ func (m *meter) line(r model.MigrationReport) string {
 		return ""
 	}
 	m.state, m.percent, m.rest = state, r.Percent, meterPolls
-	return dataLine(r)
+	return "data: " + dataText(r)
 }
 
-// dataLine summarizes migration progress in one line.
-func dataLine(r model.MigrationReport) string {
+// dataText summarizes migration progress in one line.
+func dataText(r model.MigrationReport) string {
 	if r.State != dataRunning {
-		return "data: " + r.What
+		return r.What
 	}
 	m := runningMigration(r)
 	if m.Done == 0 && m.Total == 0 { // a service's command need not report a figure
-		return "data: " + m.Name + " runs"
+		return m.Name + " runs"
 	}
-	line := fmt.Sprintf("data: %s: %s", m.Name, counts(m.MigrationCount))
+	line := fmt.Sprintf("%s: %s", m.Name, counts(m.MigrationCount))
 	if m.Total > 0 {
 		line += fmt.Sprintf(", %d %%", m.Percent)
 	}

@@ -287,7 +287,7 @@ func facts(u client.Upgrade, now Live) (all []live.Fact) {
 		add("now", u.WorkingState)
 	}
 	if hasMigrationProgress(u.Migration) {
-		add("data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
+		add("data", dataText(*u.Migration))
 	}
 	if w := u.WaitingFor; w != nil {
 		add("waits for", awaited(u))

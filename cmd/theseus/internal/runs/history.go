@@ -72,21 +72,10 @@ func outcomeText(p runview.Past) string {
 
 // markText follows the outcome of a patch. back may be nil.
 func markText(back *model.TakenBack) string {
-	switch {
-	case back == nil:
+	if back == nil {
 		return ""
-	case back.Whole:
-		return ", taken back"
 	}
-	return ", taken back in part"
-}
-
-// orderers names who has started a run, and who has staged it if that is somebody else. started may be unknown.
-func orderers(staged, started string) string {
-	if started == "" || started == staged {
-		return staged
-	}
-	return started + " (staged by " + staged + ")"
+	return ", " + back.Mark
 }
 
 func pastView(p runview.Past) View { return ViewOf(client.Upgrade{Restart: p.Restart, Hosts: p.Hosts}) }
@@ -110,7 +99,8 @@ func historyTable(w io.Writer, all []runview.Past) {
 		if !t.Versioned && !table.Wide(w) {
 			reason = table.Cut(reason, 60)
 		}
-		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took, orderers(p.By, p.StartedBy), reason)
+		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took,
+			cmp.Or(p.OrderedBy, p.By), reason)
 	}
 }
 

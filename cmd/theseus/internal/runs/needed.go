@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"strings"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
@@ -31,14 +30,9 @@ func WriteNeeded(w io.Writer, p model.Patching) {
 		table.Row(w, "needs you", "no")
 	}
 	for _, call := range p.Calls {
-		text := strings.TrimSuffix(call.Text, " `"+call.Command+"`")
-		choices := cmp.Or(call.Wait, &model.PatchWait{}).Choices
-		for _, choice := range choices {
-			text = strings.Replace(text, choice.String(), "", 1)
-		}
-		table.Said(w, "needs you", text)
+		table.Said(w, "needs you", cmp.Or(call.Lead, call.Text))
 		table.Row(w, " ", call.Command)
-		for _, choice := range choices {
+		for _, choice := range cmp.Or(call.Wait, &model.PatchWait{}).Choices {
 			table.Row(w, " ", choice.When+": "+choice.Command)
 		}
 	}

@@ -129,7 +129,7 @@ func (s screen) writeNotes(w io.Writer) {
 		table.Optional(w, "passed", point.Passed)
 	}
 	if m := s.run.Migration; hasMigrationProgress(m) && m.State != dataFailed {
-		table.Brief(w, "data", strings.TrimPrefix(dataLine(*m), "data: "))
+		table.Brief(w, "data", dataText(*m))
 	}
 }
 
