@@ -90,7 +90,8 @@ func (p *profileRestore) confirm(c *cobra.Command, api *client.Client, source st
 	}
 	if plan.Mismatch != "" && !p.options.Force {
 		return "", model.Problemf(model.Conflict,
-			"%s: nothing was restored; choose a newer backup, or add --force if these profiles need no migration", plan.Mismatch)
+			"%s: nothing was restored; choose a newer backup, or add --force if these profiles need no migration",
+			plan.Mismatch)
 	}
 	if plan.Mismatch != "" {
 		fmt.Fprintln(p.app.Stderr, table.Printable("warning: "+plan.Mismatch))

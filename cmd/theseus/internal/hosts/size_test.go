@@ -130,7 +130,7 @@ func TestFailedPatch_SaysCauseOnce(t *testing.T) {
 	cli.Report(&out, runs.FollowUpgrade(&cli.App{Stdout: &out, Stderr: &out}, c, api, []string{}))
 	wantScreen(t, out.String(), cause, "Error: The patch failed on n2", "n1 keeps the new version", "n3 not changed")
 
-	run := model.Run{ID: runID, Title: u.Hosts.Title(), Status: "failed", State: "failed", Open: true,
+	run := model.Run{ID: runID, Kind: "patch", Title: u.Hosts.Title(), Status: "failed", State: "failed", Open: true,
 		Started: "2026-01-02T03:04:05Z", Detail: u.FinalState}
 	list := rendered(t, "table", runs.ListTable, []model.Run{run})
 	wantScreen(t, list, shortID, cause)
