@@ -16,8 +16,10 @@
 // outage_judge_test.go, requires that a version runs only on data that fits it. An acknowledged write must be in the data,
 // or with consent in the named copy. Timers, workers, starts by hand and clients on other machines write too.
 //
-// In all of them, result_judge_test.go requires that the result of a try in the history never changes, except for its marks, and
-// that a service which a run has left down needs a person.
+// In all of them, result_judge_test.go requires that the result of a try in the history never changes, except for its marks.
+// needs_judge_test.go requires that the screen, the param, the messages, the metrics, the dashboard and the history agree on
+// whether a run needs a person, and that a service which a run has left down needs one. It judges after every command. In the
+// sweeps, TestStress and TestYear it judges each change of a phase and every 31st command, unless the flag -every-step is set.
 //
 // # Recorded decisions
 //

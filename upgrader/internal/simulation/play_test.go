@@ -54,6 +54,7 @@ func simulate(t *testing.T, first kind, seed int) []string {
 
 func newWorld(t *testing.T, s scenario, rng *rand.Rand) *world {
 	w := &world{scenario: s, rng: rng, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
+	w.needs = newNeedsJudge(t, w)
 	for i := range w.voters + w.observers {
 		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0"),
 			machine: machine{reboots: map[string]int{}, frozen: map[string]patch{}}})

@@ -4,18 +4,16 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/hosts"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// This file judges what operators are told: the result of a try never changes once it has left the record, and a service
-// that a run has left down needs a person.
+// This file requires that the result of a try never changes once it has left the record. It also notes the services that a
+// run has left down, for needs_judge_test.go.
 
 // resultWorld holds the judge's own notes.
 type resultWorld struct {
@@ -29,21 +27,17 @@ type placed struct{ member, service string }
 // judgedTries bounds the cost of a simulated year. Every try stays among these for several runs.
 const judgedTries = 3
 
-// lockedRecords reads the records for code that already holds the world's lock.
-type lockedRecords struct{ w *world }
-
-func (r lockedRecords) View(read func(*fsm.View) error) error { return read(r.w.records.View()) }
-
 func (w *world) checkResults(op fsm.Op, before state) {
 	w.noteLeftDown()
-	if stateOfRuns(before.Picture) == stateOfRuns(w.Picture) && op != fsm.OpWithhold {
+	moved := stateOfRuns(before.Picture) != stateOfRuns(w.Picture)
+	if moved || w.applied%w.needs.stride == 0 {
+		w.checkNeeds()
+	}
+	if !moved && op != fsm.OpWithhold {
 		return
 	}
 	if err := w.checkHistory(); err != nil {
 		w.fail("read the history: %v", err)
-	}
-	if err := w.checkNeeds(); err != nil {
-		w.fail("read the calls: %v", err)
 	}
 }
 
@@ -133,29 +127,4 @@ func (w *world) noteUnhealthy(row model.Progress) {
 			w.leftDown[placed{row.ID, in.Service}] = struct{}{}
 		}
 	}
-}
-
-// checkNeeds compares the places that say whether a person is needed. It reads the calls only if a service was left down.
-func (w *world) checkNeeds() (err error) {
-	p := w.Picture
-	if len(w.leftDown) > 0 {
-		if p.Calls, err = (&hosts.Service{Records: lockedRecords{w}}).Calls(time.Now()); err != nil {
-			return err
-		}
-	}
-	needed := len(p.Calls) > 0 || len(report.ServiceCalls(p)) > 0
-	atWork := false
-	for i, figures := range report.FiguresOf(p).Runs {
-		view := report.View(p.For(p.Runs()[i]))
-		screen := runview.Summarize(view).NeedsYou
-		if screen != view.NeedsOperator || screen != figures.Stuck {
-			w.fail("needs a person: the screen says %t, the param %t, the metric %t", screen, view.NeedsOperator, figures.Stuck)
-		}
-		needed = needed || screen
-		atWork = atWork || view.Status == "working" // it may be the repair
-	}
-	if len(w.leftDown) > 0 && !needed && !atWork && len(p.Maintenances()) == 0 {
-		w.fail("a run has left a service down, and nobody is needed: %v", w.leftDown)
-	}
-	return nil
 }

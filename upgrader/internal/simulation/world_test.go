@@ -38,6 +38,7 @@ type world struct {
 	dataWorld
 	outageWorld
 	resultWorld
+	needs *needsJudge
 
 	// Only a year has these.
 	archive map[string][]*release // by binary
