@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/theseusd/theseus/model"
 )
 
 // operator uses the first view of a mock estate.
@@ -202,4 +204,16 @@ func TestUpdates_SelfUpgradeKeepsShip(t *testing.T) {
 	if got, err := o.Value(`[".hull", ".way"].map((part) => document.querySelector(part) !== null)`); got != "[true,false]" {
 		t.Errorf("the ship and the way of the updates are shown: %s, %v", got, err)
 	}
+}
+
+func TestUpdates_RunNeedsPersonWithoutCall(t *testing.T) {
+	answers := answersOfUpdates()
+	status := mockStatus()
+	status.Calls = []model.OperatorCall{}
+	answers["hosts/status"] = status
+	for run, needed := range map[string]bool{"prod": true, "staging": false} {
+		answers["runs/"+run+"/status"].(model.Profile).Params["needs-operator"] = needed
+	}
+	o := newOperator(t, answers, Desk)
+	o.check(o.Await("Patching needs you: 1 run"))
 }

@@ -4,7 +4,7 @@ import { Open } from "../desk.js";
 import { SetBlackout } from "../dialogs/blackout.js";
 import { HostRun } from "../dialogs/host_run.js";
 import { counted, few } from "../hosts.js";
-import { html } from "../html.js";
+import { html, useState } from "../html.js";
 import { Alerts } from "../parts/alerts.js";
 import { Calls } from "../parts/calls.js";
 import { Icon } from "../parts/icon.js";
@@ -21,13 +21,15 @@ import { useRead } from "../read.js";
 export function Updates({ seen, session, status, desk }) {
   const { summary, next, calls, windows } = status.data;
   const runs = useOpenRuns(session, desk.changes);
+  const [needs, setNeeds] = useState({}); // by run; one may need a person without a call, as when it has lost a host
+  const needyRuns = runs.data?.filter((run) => needs[run.ID]).length ?? 0;
   const blackouts = useRead(session, "blackouts", 10000, desk.changes);
   const alerts = useRead(session, "alerts", 10000, `${desk.changes} ${calls.length}`);
   const alerted = calls.some((call) => call.wait?.cause.startsWith("alert"));
   const news = [desk.changes, summary, calls.length, runs.data?.map((run) => [run.ID, run.State, run.Done])].join();
   return html`<div class="estate">
     <header class="headline">
-      <div><h1 aria-live="polite">${titleOf(status)}</h1><p><${Prose} text=${summary} /></p>
+      <div><h1 aria-live="polite">${titleOf(status, needyRuns)}</h1><p><${Prose} text=${summary} /></p>
         ${runs.data?.length === 0 && html`<p><b>Next:</b> <${Prose} text=${next} /></p>`}</div>
       <div class="buttons">
         <${Open} desk=${desk} label="Set a blackout" dialog=${SetBlackout} />
@@ -39,7 +41,8 @@ export function Updates({ seen, session, status, desk }) {
     <${Notices} seen=${seen} session=${session} alerts=${alerted ? [] : (alerts.data ?? [])} />
     <${Way} desk=${desk} news=${news} />
     <${Unknown} what="open runs" read=${runs} />
-    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} call=${callOf(calls, run.ID)} brief />`)}
+    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} call=${callOf(calls, run.ID)} brief
+      onNeed=${(needed) => setNeeds((all) => ({ ...all, [run.ID]: needed }))} />`)}
     <div class="panels">
       <div><${Weeks} windows=${windows} blackouts=${blackouts} desk=${desk} /><${PastRuns} desk=${desk} news=${news} /></div>
       <div><${Alerts} read=${alerts} desk=${desk} /><${PatchSchedules} desk=${desk} /></div>
@@ -47,9 +50,10 @@ export function Updates({ seen, session, status, desk }) {
   </div>`;
 }
 
-function titleOf({ data: { calls }, problem }) {
+function titleOf({ data: { calls }, problem }, needyRuns) {
   if (problem) return "The state of patching is unknown";
-  return calls.length > 0 ? `Patching needs you: ${counted(calls.length, "call")}` : "Patching needs nobody";
+  if (calls.length > 0) return `Patching needs you: ${counted(calls.length, "call")}`;
+  return needyRuns > 0 ? `Patching needs you: ${counted(needyRuns, "run")}` : "Patching needs nobody";
 }
 
 // Notices has the facts that call nobody, or not yet, and that must not lie below the fold.
