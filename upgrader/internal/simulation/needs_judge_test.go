@@ -174,14 +174,16 @@ func answersOf(profile model.Profile) (answers, error) {
 
 func (j *needsJudge) compare(up *model.Upgrade, said answers) error {
 	if up.Archive.Hosts != nil {
-		// The headline of the view Updates counts the calls. They may also be about other things than this run.
+		// The headline of the view Updates counts the calls, which may be about other things, and else the open runs.
 		calls, err := j.calls(time.Now())
 		if err != nil {
 			return err
 		}
 		named := slices.ContainsFunc(calls, func(call model.OperatorCall) bool { return call.Run == up.ID })
 		if named || len(calls) == 0 {
-			said["headline of Updates"] = named
+			open := !up.Completed && slices.Contains(j.w.Runs(), up)
+			counted := open && said["param"]
+			said["headline of Updates"] = named || counted
 		}
 	}
 	for _, answer := range said {
