@@ -46,8 +46,11 @@ func TestOutage_Start(t *testing.T) {
 	for _, command := range []string{"drain-n2", "backup", "migrate"} {
 		l.step(command+" fails", func(t *testing.T, l tillLab) {
 			defer l.fail(command)()
-			l.ship(lab.TillRelease{}, 7, shipNow)
+			_, out := l.ship(lab.TillRelease{}, 7, shipNow)
 			l.wantCount("undo", len(l.hostsWith("migrate")))
+			if command != "migrate" && strings.Contains(unwrapped(out), "migrations had begun") {
+				t.Errorf("no migration has run, and the result is:\n%s", out)
+			}
 		})
 	}
 	l.step("undo in reverse", func(t *testing.T, l tillLab) {
@@ -74,6 +77,7 @@ func TestOutage_Start(t *testing.T) {
 		_, out := l.ship(lab.TillRelease{Migrations: lab.TillMigration + "    deadline: 1s\n"}, 8, shipNow)
 		l.openGate("migrate")
 		wantWords(t, out, "run did not end within 1s", "the database may still be at work")
+		wantWords(t, out, "has failed, and its migration is not undone.") // no rollback was tried
 		l.wantCount("undo", 0)
 		l.theseus(0, "system upgrade rollback")
 	})
