@@ -50,7 +50,8 @@ func dialogs() map[string]dialog {
 	enter := func(id string) fsm.Command {
 		return fsm.New(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: id, Member: "m1"}})
 	}
-	leave := fsm.New(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: "first", Member: "m1", From: model.MaintenanceEntering})
+	leave := fsm.New(fsm.OpMaintenanceStep,
+		fsm.MaintenanceStep{ID: "first", Member: "m1", From: model.MaintenanceEntering})
 	withhold := func(reason string) []fsm.Command {
 		version := model.PackageVersion{Package: "jq", Version: "2"}
 		return do(fsm.OpWithhold, model.Withheld{PackageVersion: version, Reason: reason, By: "bob"})

@@ -15,13 +15,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// testdata/history-1.7 has the records of a host that ran release 1.7.0, and that release's answers about each of its runs.
+// testdata/history-1.7 has the records of a host that ran release 1.7.0, and its answers about each run.
 
 // releasedWords holds parts of the summary of each run, newest first.
 var releasedWords = [][]string{
 	{"Undid 1 update"},
 	{"Patched 1 host", "taken back on n1"},
-	{"The update of probe failed on n1, and was undone.", "cannot convert its cache", "the installation of probe has failed"},
+	{"The update of probe failed on n1, and was undone.", "cannot convert its cache",
+		"the installation of probe has failed"},
 	{"Patched 1 host"},
 	{"app was rolled back to 1.0.3, as admin asked.", "migrations had begun"},
 	{"Every host runs app 1.0.3."},
@@ -61,7 +62,9 @@ func TestHistory_OfRelease(t *testing.T) {
 		for _, words := range releasedWords[i] {
 			wantText(t, item.Summary, words)
 		}
-		kept, err := fsm.Read(records, func(v *fsm.View) (fsm.ReceiptPut, error) { return fsm.Past{View: v}.Receipt(entry.ID) })
+		kept, err := fsm.Read(records, func(v *fsm.View) (fsm.ReceiptPut, error) {
+			return fsm.Past{View: v}.Receipt(entry.ID)
+		})
 		if err != nil || kept.Receipt != answers[i].Receipt {
 			t.Errorf("%s has another receipt: %v", entry.ID, err)
 		}

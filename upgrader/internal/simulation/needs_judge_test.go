@@ -22,10 +22,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/status"
 )
 
-// This file requires that all places agree on whether a run needs a person, and that a service which a run has left down
-// needs one. Each place is read through the code that serves it.
+// This file requires that all places agree on whether a run needs a person, and that a service which a run has left
+// down needs one. Each place is read through the code that serves it.
 
-var everyStep = flag.Bool("every-step", false, "compare the answers to 'needs you' after every command in the long tests too")
+var everyStep = flag.Bool("every-step", false, "judge 'needs you' after every command in the long tests too")
 
 // longTests would take up to four times as long if every command were judged.
 var longTests = regexp.MustCompile(`^TestStress|^TestYear|_Sweep`)
