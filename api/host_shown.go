@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -62,11 +63,7 @@ type shownWithheld struct {
 func showWithheld(entries []model.Withheld) []shownWithheld {
 	all := []shownWithheld{}
 	for _, entry := range entries {
-		shown := entry.Reason
-		if !entry.ByHand() {
-			shown = runview.CauseOf(entry.Reason)
-		}
-		all = append(all, shownWithheld{entry, shown, fsm.WithheldState(entry.String(), entries).String()})
+		all = append(all, shownWithheld{entry, legacy.WithheldCause(entry), fsm.WithheldState(entry.String(), entries).String()})
 	}
 	return all
 }

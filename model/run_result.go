@@ -5,10 +5,54 @@ package model
 type RunResult struct {
 	// Cause is the failure of the run that has preceded its rollback.
 	Cause string `json:"cause,omitempty"`
+	// Failures holds the failures of its members, oldest first.
+	Failures []Failure `json:"failures,omitempty"`
 	// Migration is the last migration whose job had failed when the try was rolled back, unstaged or repeated.
 	Migration *FailedMigration `json:"migration,omitempty"`
 	// LeftOut is set when a patch or an undo ends.
 	LeftOut *LeftOutReasons `json:"left-out,omitempty"`
+}
+
+// KeepsResult reports whether a run's last try has begun at protocol level 13 or later. In an earlier one the details of a
+// failure are clauses of its reason, which only package legacy takes apart.
+func (u *Upgrade) KeepsResult() bool { return u.StartedBy != "" }
+
+// Failure says where and why a run has failed.
+type Failure struct {
+	Member string `json:"member"` // its ID
+	Cause  string `json:"cause"`  // the reason in its row at that time
+	InBake bool   `json:"in-bake,omitempty"`
+	Fault
+}
+
+// Fault is what a host knows about a failure besides its cause.
+type Fault struct {
+	Service string       `json:"service,omitempty"` // the one that has failed
+	Logs    []LogExcerpt `json:"logs,omitempty"`
+}
+
+// LogExcerpt holds the most telling lines of a unit's log, with secrets masked.
+type LogExcerpt struct {
+	Unit  string `json:"unit"`
+	Cause string `json:"cause,omitempty"` // a line before End that names a cause
+	End   string `json:"end,omitempty"`
+}
+
+// String returns the excerpt as a clause of a transcript line.
+func (l LogExcerpt) String() string {
+	end := `ends with "` + l.End + `"`
+	if l.Cause == "" {
+		return "the log of " + l.Unit + " " + end
+	}
+	return "the log of " + l.Unit + ` has "` + l.Cause + `" and ` + end
+}
+
+// Quoted returns the logs as clauses that continue a sentence.
+func (f Fault) Quoted() (text string) {
+	for _, log := range f.Logs {
+		text += "; " + log.String()
+	}
+	return text
 }
 
 // FailedMigration names a migration, and the job whose log has its output.

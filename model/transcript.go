@@ -22,7 +22,16 @@ type LineEvent struct {
 	Step    Step     `json:"step,omitempty"`    // set for LineStep
 	Leader  string   `json:"leader,omitempty"`  // set for LineHandOver: the name of the new leader
 	Took    string   `json:"took,omitempty"`    // set for LineHandOver
+	Role    LineRole `json:"role,omitempty" level:"13"`
 }
+
+// LineRole marks a transcript line that people do not need whole.
+type LineRole string
+
+const (
+	LineRoutine LineRole = "routine" // it is about an internal step
+	LineResult  LineRole = "result"  // it ends a turn or a run, and repeats the result that a summary gives
+)
 
 // Event returns the event of line i of the transcript. Lines that were written below protocol
 // level 7 have none.

@@ -24,6 +24,8 @@ type Withheld struct {
 	At     string `json:"at"`
 	// Run is the ID of the run whose failure or undo has withheld the version. It is "" after `theseus host withhold`.
 	Run string `json:"run,omitempty"`
+	// FailedOn is the name of the host on which that run has failed.
+	FailedOn string `json:"failed-on,omitempty" level:"13"`
 	// Failed is set if its own installation has failed.
 	Failed bool `json:"failed,omitempty"`
 	// SearchOn is the ID of the first host on which a schedule may try this suspect again, apart from the others of its run.

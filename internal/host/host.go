@@ -39,9 +39,9 @@ type Host interface {
 	// runs that tree's probes, and changes nothing.
 	Inspect(ctx context.Context, service, image string) (Inspection, error)
 
-	// Log quotes the end of the log of the service, or of a failed unit that was stopped with it, as one line
-	// with secrets masked. It returns "" if there is none.
-	Log(ctx context.Context, service string) (string, error)
+	// Log quotes the end of the log of the service, or of a failed unit that was stopped with it.
+	// The excerpt is empty if there is no log.
+	Log(ctx context.Context, service string) (model.LogExcerpt, error)
 
 	// Present describes how this host runs a service that it has not adopted, or returns "".
 	Present(ctx context.Context, at Place) string

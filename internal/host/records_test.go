@@ -61,7 +61,7 @@ func TestRecords_OfRegistrationWithoutUnit(t *testing.T) {
 		fakehost.Equal(h, Must(FakeApp.View()).RunAs, "nobody")
 		h.Files("-" + fakehost.Socket)
 		fakehost.Equal(h, Must(deploy.Drift(h.Context(), WholeHost, "app")), nil)
-		fakehost.Equal(h, Must(instance.Log(h.Context(), WholeHost, "app")), "")
+		fakehost.Equal(h, Must(instance.Log(h.Context(), WholeHost, "app")).Unit, "")
 		fakehost.Equal(h, Must(deploy.Switch(h.Context(), WholeHost, "app", Must(FakeApp.Installed())[0])), host.Result{})
 		want := host.Probe{Image: Must(FakeApp.Installed())[0], Healthy: true, ClusterFrom: model.ClusterFromNowhere}
 		fakehost.Equal(h, Must(instance.Probe(h.Context(), WholeHost, "app")), want)

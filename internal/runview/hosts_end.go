@@ -129,7 +129,7 @@ func givenUp(n Node) bool { return n.At(model.StepFailed) && n.work().Stage != "
 
 func failedHostText(r Run, n Node, all []string) string {
 	w, where := n.work(), " on "+list(all)
-	reason := parseReason(n.Name, n.Reason)
+	failure := r.failureOf(n)
 	switch undo := hostrun.UndoResult(n.Host); {
 	case n.Withdrawn:
 		return r.subject() + " has halted, because it was undone" + where
@@ -138,10 +138,10 @@ func failedHostText(r Run, n Node, all []string) string {
 	case r.Hosts.Undo || !r.Hosts.Patch:
 		return r.subject() + " failed" + where
 	case undo == model.Undone:
-		return brokeText(r, w, reason.service) + where + ", and was undone"
+		return brokeText(r, w, failure.Service) + where + ", and was undone"
 	case undo == model.UndoFailed:
 		return r.subject() + " failed" + where + ", and so did its undo"
-	case w.Blame != nil && w.Blame.InBake, reason.inBake:
+	case w.Blame != nil && w.Blame.InBake, failure.InBake:
 		return r.subject() + " failed in its bake" + where + notUndone(r)
 	case len(w.Packages) > 0:
 		return r.subject() + " failed" + where + notUndone(r)

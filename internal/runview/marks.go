@@ -2,6 +2,7 @@ package runview
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/member/target"
 )
@@ -11,7 +12,7 @@ import (
 // addEarlierFailures names the failures that a rollback or an unstage has overwritten in the rows.
 func (s *Summary) addEarlierFailures(r Run) {
 	if m := r.FailedMigration; m != nil {
-		said := slices.IndexFunc(s.Evidence, func(e Evidence) bool { return e.quotes(m.Error) })
+		said := slices.IndexFunc(s.Evidence, func(e Evidence) bool { return strings.Contains(e.Cause, m.Error) })
 		if said < 0 {
 			said = len(s.Evidence)
 			s.Evidence = append(s.Evidence, Evidence{Cause: "the migration " + m.Name + " failed: " + m.Error})
@@ -22,7 +23,7 @@ func (s *Summary) addEarlierFailures(r Run) {
 		}
 	}
 	if r.Failure != "" && len(s.Evidence) == 0 {
-		s.Evidence = append(s.Evidence, parseReason("", r.Failure))
+		s.Evidence = append(s.Evidence, r.evidenceOfRun(r.Failure))
 	}
 }
 

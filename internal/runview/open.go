@@ -26,7 +26,7 @@ func openRun(r Run) Summary {
 		s.Next = sentence(r.WorkingState)
 	}
 	if w.Why != "" {
-		s.Evidence = []Evidence{parseReason("", w.Why)}
+		s.Evidence = []Evidence{{Cause: w.Why}}
 	}
 	return s
 }
@@ -90,7 +90,7 @@ func (s *Summary) explain(r Run, c Cause) bool {
 	case CauseFirstIll:
 		s.pauseBake(r, c, agree(c.Hosts, "is", "are")+" not known to be well")
 		s.Next = "The bake goes on by itself once the cause below has ended."
-		s.Evidence = []Evidence{parseReason("", c.Detail)}
+		s.Evidence = []Evidence{{Cause: c.Detail}}
 	case CauseApproval:
 		s.Headline = headline(r.subject() + " has passed its bake, and waits for your approval.")
 		s.Next = agree(c.Hosts, "stays", "stay") + " unchanged until you approve the updates. " +
@@ -111,7 +111,7 @@ func (s *Summary) explain(r Run, c Cause) bool {
 		s.Headline = headline(agree(c.Hosts, "has", "have")+" lost a way back, so "+lower(r.subject())+" waits.",
 			"A host has lost a way back that the plan showed.")
 		s.Next = "Nothing has stopped there. Go on without that way back; or stop the run, remove the cause, and start again."
-		s.Evidence = []Evidence{parseReason("", c.Detail)}
+		s.Evidence = []Evidence{{Cause: c.Detail}}
 	case CauseMigration:
 		s.failMigration(r, c)
 	default:
@@ -132,7 +132,7 @@ func (s *Summary) failMigration(r Run, c Cause) {
 	if i := indexOf(s.Choices, kind.CommandFor("", "rollback")); i >= 0 && r.DataAfterRollback != "" {
 		s.Choices[i].Effect += "; " + r.DataAfterRollback
 	}
-	s.Evidence = []Evidence{parseReason("", c.Detail)}
+	s.Evidence = []Evidence{{Cause: c.Detail}}
 }
 
 func blackoutText(c Cause) string {
@@ -196,7 +196,7 @@ func (s *Summary) addLaterWaits(later []Cause) {
 		case CauseAlerts:
 			s.Next += " It also waits for " + c.Detail + "."
 		case CauseFirstDown, CauseFirstIll:
-			s.Evidence = append(s.Evidence, parseReason("", c.Detail))
+			s.Evidence = append(s.Evidence, Evidence{Cause: c.Detail})
 		}
 	}
 }

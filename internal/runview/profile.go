@@ -54,5 +54,5 @@ func Decode(profile json.RawMessage) (Run, error) {
 	default:
 		r.NeedsOperator = r.Paused != nil
 	}
-	return r, nil
+	return r.withTypedFailures(), nil
 }

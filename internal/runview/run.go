@@ -38,7 +38,11 @@ type Run struct {
 	FinalState string     `json:"final-state,omitzero"` // the stored result, in one line
 	Issues     []string   `json:"issues"`
 
-	Failure         string                 `json:"failure,omitzero"` // that has preceded the rollback
+	// BriefLines holds, by index, what people see of those lines of Transcript that they do not need whole; "" hides a line.
+	BriefLines map[int]string `json:"brief-lines,omitzero"`
+
+	Failures        []model.Failure        `json:"failures,omitzero"` // of its members
+	Failure         string                 `json:"failure,omitzero"`  // that has preceded the rollback
 	FailedMigration *model.FailedMigration `json:"failed-migration,omitzero"`
 	TakenBack       *model.TakenBack       `json:"taken-back,omitzero"`
 

@@ -39,6 +39,7 @@ type Note struct {
 
 // Summarize describes a run.
 func Summarize(r Run) Summary {
+	r = r.withTypedFailures()
 	var s Summary
 	switch {
 	case !r.Ended():
@@ -96,7 +97,7 @@ func (s *Summary) addNote(host, text string) {
 
 // Says reports whether an issue only repeats a cause, or ends with a command that is among the choices.
 func (s Summary) Says(issue string) bool {
-	if slices.ContainsFunc(s.Evidence, func(e Evidence) bool { return e.isIn(issue) }) {
+	if slices.ContainsFunc(s.Evidence, func(e Evidence) bool { return strings.Contains(issue, e.Cause) }) {
 		return true
 	}
 	return slices.ContainsFunc(s.Choices, func(c Choice) bool { return strings.HasSuffix(issue, "`"+c.Command+"`") })

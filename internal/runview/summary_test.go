@@ -3,7 +3,6 @@ package runview
 import (
 	"encoding/json"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -73,7 +72,7 @@ func TestSummarize_EachUpdateHasItsReason(t *testing.T) {
 Needs you: no
 n1: done: 1 update installed
 n2: left out of this run
-Left out: libssl3, openssl on n1 (withheld after an earlier run failed on n1; the cause then: nginx has failed)
+Left out: libssl3, openssl on n1 (withheld after an earlier run failed on n1: nginx has failed)
 Left out: jq on n1 (withheld by eve: it is slow)
 Left out: zstd on n1 (the host holds it with apt-mark)
 Left out: vim on n1 (the host kept it back; ` + "`theseus host updates`" + ` says why)`
@@ -152,43 +151,6 @@ func TestProbesText_NamesMembersWithoutResults(t *testing.T) {
 	const want = "Theseus's own API answered 5 of 6 test requests during the upgrade, not counting n2"
 	if s := Summarize(r); s.Probes != want || s.Clients != "" { // the dashboard shows Clients, and its own count
 		t.Errorf("got %q and %q", s.Clients, s.Probes)
-	}
-}
-
-func TestParseReason(t *testing.T) {
-	for stored, want := range map[string][]string{
-		`a has failed; the log of a.service has "Error: x; y" and ends with "^^^"; changed packages: 7; the host is healthy again`: {
-			"a has failed", "a.service: Error: x; y"},
-		`a has failed; the log of a.service ends with "no queue"; no undo of a (a new series; see host.yaml); then b failed`: {
-			"a has failed; then b failed", "a.service: no queue"},
-		`a has failed; the log of a.service has "Error: cut sh...`: {"a has failed", "a.service: Error: cut sh..."},
-		"no package was changed":                                   {"no package was changed"},
-	} {
-		e := parseReason("", stored)
-		if got := append([]string{e.Cause}, e.Logs...); !slices.Equal(got, want) {
-			t.Errorf("%s: got %q, want %q", stored, got, want)
-		}
-	}
-}
-
-func TestLine(t *testing.T) {
-	for stored, want := range map[string]string{
-		"T n1: claimed":                 "",
-		"T rolling":                     "",
-		"T n1: turn granted, attempt 1": "",
-		"T n1: turn granted, attempt 2": "T n1: attempt 2",
-		"T n1: passed its trial run, commands replayed: 11":          "T n1: passed its trial run",
-		"T n1: undoes 3 packages, because a has failed":              "T n1: undoes 3 packages",
-		"T fill: failed on n1: run failed (exit status 1): oops":     "T fill: failed on n1",
-		"T started by eve: bake 1m, requireApproval true":            "T started by eve: bake 1m, with an approval",
-		"T eve has approved jq=1.6 (list 5fa56aaf)":                  "T eve has approved jq=1.6",
-		"T n2: it could not be checked: context canceled":            "T n2: it could not be checked: it has stopped answering",
-		"T failed: n1: it died":                                      "T failed",
-		"T n1: warning: port 22 is closed; warning: a route is gone": "T n1: warning: port 22 is closed; warning: a route is gone",
-	} {
-		if got := Line(stored); got != want {
-			t.Errorf("%q is shown as %q, want %q", stored, got, want)
-		}
 	}
 }
 

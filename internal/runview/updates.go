@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -139,15 +140,15 @@ func (r Run) withheldReason(w model.HostWork, name string) string {
 	return "it was withheld"
 }
 
-// WithheldReason says why a version is withheld, without the log that the stored reason may quote.
+// WithheldReason says why a version is withheld.
 func WithheldReason(entry model.Withheld) string {
 	if entry.ByHand() {
 		return "withheld by " + entry.By + ": " + entry.Reason
 	}
-	if strings.HasPrefix(entry.Reason, "failed on ") {
-		return "withheld after an earlier run " + strings.Replace(CauseOf(entry.Reason), ": ", "; the cause then: ", 1)
+	if legacy.WithheldForFailure(entry) {
+		return "withheld after an earlier run " + legacy.WithheldCause(entry)
 	}
-	return "withheld: " + CauseOf(entry.Reason)
+	return "withheld: " + entry.Reason
 }
 
 // UpdateWord says whether an update is only waiting, or is left out until something changes.
@@ -174,7 +175,7 @@ func UpdateReason(u model.JudgedUpdate) string {
 	case u.State == model.UpdateUnproven && u.Why != "":
 		return "it was not tried on the first hosts: " + u.Why
 	case u.State == model.UpdateIll:
-		return "a first host that has it is not healthy: " + CauseOf(u.Why)
+		return "a first host that has it is not healthy: " + u.Why
 	}
 	return cmp.Or(u.Why, string(u.State))
 }

@@ -13,7 +13,7 @@ import (
 func endedUpgrade(r Run) Summary {
 	s := Summary{Choices: choicesOf(r), Next: waitText(r.wait())}
 	if why := r.wait().Why; why != "" {
-		s.Evidence = []Evidence{parseReason("", why)}
+		s.Evidence = []Evidence{{Cause: why}}
 	}
 	if r.Outcome == model.OutcomeSoaking && r.wait().Until != "" && offers(s.Choices, "rollback") {
 		s.Next = "Until " + moment(r.wait().Until) + " you can roll it back. Then it completes by itself."

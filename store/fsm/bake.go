@@ -102,6 +102,7 @@ func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {
 	}
 	p.Step, p.Since, p.Reason = model.StepFailed, e.at, c.Reason
 	p.Withdrawn = c.Withdrawn
+	keepFailure(u, p, model.Failure{InBake: !c.Withdrawn})
 	if c.Blame != nil && p.Host != nil {
 		p.Host.Blame = c.Blame
 		p.Host.Blame.InBake = true

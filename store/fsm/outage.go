@@ -56,6 +56,8 @@ type OutageResult struct {
 	// Unserved is set by release 1.7 if a first instance was not started, or has exited without ever answering.
 	Unserved bool `json:"unserved,omitempty"`
 
+	Fault model.Fault `json:"fault,omitzero" level:"13"` // of Failure
+
 	// Stop, Doubtful and Elsewhere are as in model.OutageInstance. Started says why Stop is a new ID.
 	Stop      string `json:"stop,omitempty" level:"13"`
 	Started   string `json:"started,omitempty" level:"13"`
@@ -289,6 +291,7 @@ func settleRow(e entry, u *model.Upgrade, member string, r OutageResult) error {
 	switch {
 	case r.Failure != "":
 		row.Step, row.Reason = model.StepFailed, r.Failure
+		keepFailure(u, row, model.Failure{Fault: r.Fault})
 	case o.Stage == model.OutageStarting && o.Run == u.RunID():
 		row.Step, row.Reason = model.StepDone, ""
 	case o.Stage == model.OutageReturning && !o.Halted:

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
@@ -64,4 +65,14 @@ func keepRollbackCause(b behaviour, u *model.Upgrade, cause string) {
 	if b.keepsResults && first {
 		changeResult(u, func(r *model.RunResult) { r.Cause = cause })
 	}
+}
+
+// keepFailure records the failure in a row, which a rollback clears.
+func keepFailure(u *model.Upgrade, row *model.Progress, failure model.Failure) {
+	if !u.KeepsResult() || row.Reason == "" {
+		return
+	}
+	failure.Member = row.ID
+	failure.Cause = row.Reason
+	changeResult(u, func(r *model.RunResult) { r.Failures = append(slices.Clip(r.Failures), failure) })
 }

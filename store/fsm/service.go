@@ -59,6 +59,8 @@ type UpgradeSick struct {
 	Member  string `json:"member"`
 	Reason  string `json:"reason"`
 	Note    string `json:"note"`
+
+	Fault model.Fault `json:"fault,omitzero" level:"13"`
 }
 
 // ServiceBackup records the backup that a host has made in this run.
@@ -141,6 +143,7 @@ func failSick(e entry, c UpgradeSick) error {
 		}
 		upgraded := p.Step == model.StepDone
 		p.Step, p.Since, p.Reason = model.StepFailed, e.at, c.Reason
+		keepFailure(u, p, model.Failure{Fault: c.Fault})
 		u.Phase, u.Final, u.Ended = model.PhaseRolling, "", ""
 		if upgraded {
 			return rememberBuild(e, u, c.Member, c.Reason)

@@ -135,6 +135,7 @@ type op struct {
 type entry struct {
 	tx    *bolt.Tx
 	index uint64
+	op    Op
 	at    string
 	lines *[]Line         // transcript lines that the command adds
 	users *bool           // see Answer
@@ -219,6 +220,7 @@ func (t Table) apply(e entry, data []byte) (Answer, error) {
 	}
 	var lines []Line
 	a := Answer{Index: e.index}
+	e.op = c.Op
 	e.at, e.lines, e.users = c.At, &lines, &a.Users
 	if !e.rehearsal {
 		e.feed = &changes.Entry{Index: e.index}

@@ -123,6 +123,9 @@ func (e entry) appendLine(u *model.Upgrade, before position, member, note string
 	if event.Kind == model.LineStep {
 		event.Step = now.step
 	}
+	if u.KeepsResult() {
+		event.Role = roleOf(e.op, u, u.Member(member), event, note)
+	}
 	if member != "" {
 		m, _, err := get[model.Member](e.tx, bucketMembers, []byte(member))
 		if err != nil {

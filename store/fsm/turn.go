@@ -42,6 +42,8 @@ type TurnStep struct {
 	LeftUnhealthy bool `json:"left-unhealthy,omitempty" level:"8"`
 
 	ProbationAt time.Duration `json:"probation-at,omitempty" level:"11"` // see model.Turn
+
+	Fault model.Fault `json:"fault,omitzero" level:"13"` // of a turn that has failed
 }
 
 // UpgradeChecked is the result of a member's trial run in this run of the upgrade.
@@ -212,6 +214,9 @@ func stepTurn(e entry, c TurnStep) error {
 		case model.StepWaiting, model.StepReverting, model.StepDone, model.StepFailed, model.StepReverted:
 			endTurn(u, c.Member)
 			p.Settled = e.at
+		}
+		if c.To == model.StepFailed || c.To == model.StepReverted {
+			keepFailure(u, p, model.Failure{Fault: c.Fault})
 		}
 		if began && (c.To == model.StepDone || c.To == model.StepFailed) {
 			return recordTurn(e, u, *p)

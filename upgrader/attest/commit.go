@@ -23,9 +23,9 @@ func (a *Attester) drop(ctx context.Context, s *model.Staging) error {
 
 func attested(members int) string {
 	if members == 1 {
-		return "1 member attested its own copy"
+		return "1 member has checked its copy"
 	}
-	return fmt.Sprintf("%d members attested their own copies", members)
+	return fmt.Sprintf("%d members have checked their copies", members)
 }
 
 // commit turns a fully attested staging into the staged upgrade.

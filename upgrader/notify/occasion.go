@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -56,7 +56,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 			n.About.Member = row.ID
 		}
 		n.About.Service = row.Service
-		n.Text = revertedText(u, row, n.About.Member) + because(runview.CauseOf(scrub.WithoutQuotes(n.About.Reason)))
+		n.Text = revertedText(u, row, n.About.Member) + because(legacy.CauseIn(u, scrub.WithoutQuotes(n.About.Reason)))
 		all = append(all, n)
 	}
 	return all

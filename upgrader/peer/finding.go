@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -9,6 +10,9 @@ import (
 
 // Silence returns the cause of a failed call, without the wrapper that names the member.
 func Silence(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return errors.New("it has stopped answering")
+	}
 	if cause := errors.Unwrap(err); cause != nil {
 		return cause
 	}

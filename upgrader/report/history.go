@@ -137,11 +137,7 @@ func Lines(u *model.Upgrade, now []model.Member) []transcript.Line {
 	for _, m := range now {
 		names = append(names, m.Name)
 	}
-	lines := transcript.Read(u, names)
-	for i := range lines {
-		lines[i].Shown = runview.LineText(lines[i].Text)
-	}
-	return lines
+	return transcript.Read(u, names)
 }
 
 // findPast returns an ended upgrade, and the current members with its removed ones.

@@ -73,6 +73,10 @@ func finalNow(up *model.Upgrade, members map[string]model.Member) string {
 	return finalOf(&now, members)
 }
 
+func failuresOf(up *model.Upgrade) []model.Failure {
+	return cmp.Or(up.Result, &model.RunResult{}).Failures
+}
+
 // failureBeforeRollback returns the failure that has preceded a run's rollback, or "".
 func failureBeforeRollback(up *model.Upgrade) string {
 	switch {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -109,13 +110,13 @@ func runState(p ledger.Picture, w *WaitingFor) model.RunState {
 func detail(p ledger.Picture, r model.Run, final string) string {
 	up := p.Upgrade
 	if up.Archive.Hosts == nil {
-		return runview.CauseOf(final)
+		return legacy.CauseIn(up, final)
 	}
 	view := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
-		Past: !r.Open}
+		Past: !r.Open, StartedBy: up.StartedBy, Failures: failuresOf(up)}
 	for _, row := range up.Members {
 		name := cmp.Or(p.Shown()[row.ID].Name, row.ID)
-		view.Nodes = append(view.Nodes, runview.Node{Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
+		view.Nodes = append(view.Nodes, runview.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
 			Earlier: earlierUpdates(up, row.ID), Withdrawn: row.Withdrawn})
 	}
 	addHosts(&view, p)

@@ -98,6 +98,8 @@ func addResult(r *runview.Run, p ledger.Picture) {
 	if migrationHasBegun(up) {
 		r.DataAfterRollback = dataAfterRollback(up)
 	}
+	r.BriefLines = transcript.BriefLines(up)
+	r.Failures = failuresOf(up)
 	r.Failure = failureBeforeRollback(up)
 	r.FailedMigration = failedMigration(up)
 }

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,11 +42,8 @@ func move(to model.Phase) func(Situation) Action {
 }
 
 func beginRolling(v Situation) Action {
-	note := string(model.PhaseRolling)
-	if remark := v.kind().Checked(v.U, v.Members); remark != "" {
-		note += ": " + remark
-	}
-	return v.moveTo(model.PhaseRolling, "", note)
+	remark := v.kind().Checked(v.U, v.Members) // only a patch has one, whose lines always have events
+	return v.moveTo(model.PhaseRolling, "", cmp.Or(remark, string(model.PhaseRolling)))
 }
 
 func (v Situation) moveTo(to model.Phase, final, note string) Action {

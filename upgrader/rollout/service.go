@@ -98,14 +98,24 @@ func unhealthyInSoak(v Situation) bool {
 }
 
 // Sick returns the action that marks a host as failed after its turn. host is the host's name.
-func Sick(u *model.Upgrade, p model.Progress, host, why string) Action {
+func Sick(u *model.Upgrade, p model.Progress, host, why string, fault model.Fault) Action {
 	when := "during the soak"
 	if !soaks(u) {
 		when = "after its turn"
 	}
 	reason := fmt.Sprintf("%s became unhealthy %s: %s", p.Service, when, why)
-	return Action{Op: fsm.OpUpgradeSick, Body: fsm.UpgradeSick{ID: u.ID, Run: u.Runs, Service: p.Service, Member: p.ID, Reason: reason,
-		Note: fmt.Sprintf("%s: %s: %s", host, model.StepFailed, reason)}}
+	c := fsm.UpgradeSick{ID: u.ID, Run: u.Runs, Service: p.Service, Member: p.ID,
+		Note: fmt.Sprintf("%s: %s: %s", host, model.StepFailed, reason+fault.Quoted())}
+	c.Reason, c.Fault = Recordable(u, reason, fault)
+	return Action{Op: fsm.OpUpgradeSick, Body: c}
+}
+
+// Recordable returns a failure in the form that a run's record can hold.
+func Recordable(u *model.Upgrade, reason string, fault model.Fault) (string, model.Fault) {
+	if !u.KeepsResult() {
+		return reason + fault.Quoted(), model.Fault{}
+	}
+	return reason, fault
 }
 
 // RevertedUnhealthy is the reason recorded for a host that a rollback left unhealthy in order to continue

@@ -54,7 +54,9 @@ func TestNext_RechecksUnhealthyInstance(t *testing.T) {
 func soaksFor(d time.Duration) edit { return func(c *scene) { c.u.Options.Soak = d } }
 
 func TestSick_SaysWhen(t *testing.T) {
-	reason := func(c *scene) string { return Sick(c.u, c.u.Members[0], "n1", "refused").Body.(fsm.UpgradeSick).Reason }
+	reason := func(c *scene) string {
+		return Sick(c.u, c.u.Members[0], "n1", "refused", model.Fault{}).Body.(fsm.UpgradeSick).Reason
+	}
 	checkCases(t, with(ofKV, isFinished), reason, cases[string]{
 		"soak": {soaksFor(time.Hour), "kv became unhealthy during the soak: refused"},
 		"hold": {isHeld, "kv became unhealthy after its turn: refused"},

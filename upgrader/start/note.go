@@ -28,7 +28,11 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 		note += ", only " + strings.Join(report.Names(p, only), ", ")
 	}
 	for _, name := range runoption.Selection() {
-		if value := o.More[name]; value != "" {
+		switch value := o.More[name]; {
+		case value == "":
+		case name == model.OptionRequireApproval:
+			note += ", with an approval"
+		default:
 			note += fmt.Sprintf(", %s %.200s", name, value)
 		}
 	}

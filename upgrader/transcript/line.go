@@ -24,7 +24,7 @@ type Line struct {
 	Kind   Kind   `json:"kind"`
 	Member string `json:"member,omitempty"` // name; absent for a line about the whole cluster
 	Text   string `json:"text"`             // the line without its timestamp
-	Shown  string `json:"shown"`            // Text for people, or "" for an internal step; set by report.Lines
+	Shown  string `json:"shown"`            // Text for people, or "" for an internal step
 
 	Phase  model.Phase `json:"phase,omitempty"`  // of the upgrade; absent if no remaining line gives it
 	Step   model.Step  `json:"step,omitempty"`   // of the member; absent if it has had none since the run or rollback began
@@ -61,6 +61,9 @@ func Read(up *model.Upgrade, names []string) []Line {
 			known[event.Member] = event.Member != ""
 		}
 		lines[i] = lineOf(at, text, event)
+		if up.Runs > 0 && !up.KeepsResult() {
+			lines[i].Shown = legacy.ShownLine(text)
+		}
 	}
 	for i := range len(lines) - len(up.Events) {
 		if name := legacy.Subject(lines[i].Text); lines[i].Kind == KindNote && known[name] {
@@ -73,10 +76,38 @@ func Read(up *model.Upgrade, names []string) []Line {
 }
 
 func lineOf(at, text string, e model.LineEvent) Line {
-	l := Line{At: at, Text: text, Kind: Kind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
+	l := Line{At: at, Text: text, Shown: shown(text, e),
+		Kind: Kind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
 		pauses: e.Kind == model.LinePause, Completed: e.Kind == model.LineComplete}
 	if l.pauses || l.Completed {
 		l.Kind = KindNote
 	}
 	return l
+}
+
+// shown returns what people see of a line. A summary has the result and its causes.
+func shown(text string, e model.LineEvent) string {
+	switch {
+	case e.Role == model.LineRoutine:
+		return ""
+	case e.Role == model.LineResult && e.Kind == model.LineStep:
+		return e.Member + ": " + string(e.Step)
+	case e.Role == model.LineResult:
+		return string(e.Phase)
+	}
+	return text
+}
+
+// BriefLines returns Line.Shown by index, for the lines that have a role. It returns nil if there is none.
+func BriefLines(up *model.Upgrade) map[int]string {
+	brief := map[int]string{}
+	for i, line := range up.Transcript {
+		if event, _ := up.Event(i); event.Role != "" {
+			brief[i] = shown(line, event)
+		}
+	}
+	if len(brief) == 0 {
+		return nil
+	}
+	return brief
 }

@@ -86,7 +86,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	case OpInspect:
 		a.Inspection, err = deploy.Inspect(ctx, local, q.Services[0], q.Image)
 	case OpLog:
-		a.Log, err = instance.Log(ctx, local, q.Services[0])
+		a.Excerpt, err = instance.Log(ctx, local, q.Services[0])
 	case OpRun:
 		if q.Command == manifest.Backup {
 			a.Result, err = backups.Make(ctx, local, q.Services[0], q.Image, model.BackupForUpgrade)

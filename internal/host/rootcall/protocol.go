@@ -159,11 +159,12 @@ type Response struct {
 	Error string     `json:"error,omitempty"`
 	Kind  model.Kind `json:"kind,omitempty"` // the kind of the error, if it is a model.Problem
 
-	Inspection host.Inspection `json:"inspection,omitzero"`
-	Log        string          `json:"log,omitempty"`
-	Drift      []string        `json:"drift,omitempty"`
-	Probe      host.Probe      `json:"probe,omitzero"`
-	Result     host.Result     `json:"result,omitzero"`
+	Inspection host.Inspection  `json:"inspection,omitzero"`
+	Excerpt    model.LogExcerpt `json:"excerpt,omitzero"`
+	Log        string           `json:"log,omitempty"` // in place of Excerpt, from a helper before release 1.8
+	Drift      []string         `json:"drift,omitempty"`
+	Probe      host.Probe       `json:"probe,omitzero"`
+	Result     host.Result      `json:"result,omitzero"`
 
 	Clients clientcheck.Report `json:"clients,omitzero"`
 	Attempt host.AttemptState  `json:"attempt,omitzero"`

@@ -1,6 +1,7 @@
 package rootcall
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,12 +121,12 @@ func (c Client) Inspect(ctx context.Context, name, image string) (host.Inspectio
 	return a.Inspection, err
 }
 
-func (c Client) Log(ctx context.Context, service string) (string, error) {
+func (c Client) Log(ctx context.Context, service string) (model.LogExcerpt, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpLog})
 	if a.fromOldHelper() {
-		return "", nil
+		return model.LogExcerpt{}, nil
 	}
-	return a.Log, err
+	return cmp.Or(a.Excerpt, legacy.LogExcerpt(a.Log)), err
 }
 
 func (c Client) Run(ctx context.Context, service, image string, command manifest.Command) (host.Result, error) {

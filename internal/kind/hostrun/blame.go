@@ -125,6 +125,9 @@ func Blamed(up *model.Upgrade, row model.Progress, host string) []model.Withheld
 	searchable := first && len(entries) > 1 && UndoResult(row.Host) == model.Undone
 	failed := failedVersions(up, row)
 	for i, one := range entries {
+		if up.KeepsResult() {
+			entries[i].FailedOn = host
+		}
 		entries[i].Failed = slices.ContainsFunc(failed, func(v model.PackageVersion) bool { return v.Source == one.Source })
 		certain := entries[i].Failed && len(failed) == 1 // of several, one may have caused the others
 		if searchable && !certain {

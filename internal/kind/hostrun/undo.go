@@ -62,11 +62,16 @@ func UndoPlan(w model.HostWork) string {
 func UndoNotes(w model.HostWork) []string { return UndoNotesUpTo(w, Few) }
 
 // UndoNotesUpTo is like UndoNotes, and names at most this many packages in a note.
-func UndoNotesUpTo(w model.HostWork, most int) (notes []string) {
-	u := w.Undo
-	if u == nil {
+func UndoNotesUpTo(w model.HostWork, most int) []string {
+	if w.Undo == nil {
 		return nil
 	}
+	return slices.Concat(RevertNotes(w, most), KernelNotes(w), stayNotes(w.Undo.Stays, most))
+}
+
+// RevertNotes describes the packages that the undo in w has taken back.
+func RevertNotes(w model.HostWork, most int) (notes []string) {
+	u := w.Undo
 	if u.Patched != "" && len(w.Packages) > 0 {
 		notes = append(notes, "takes back the patch of "+u.Patched)
 	}
@@ -84,13 +89,19 @@ func UndoNotesUpTo(w model.HostWork, most int) (notes []string) {
 	if len(removed) > 0 {
 		notes = append(notes, "removed again: "+natural.List(removed, most))
 	}
+	return notes
+}
+
+// KernelNotes describes the troubles of the undo in w with a kernel.
+func KernelNotes(w model.HostWork) (notes []string) {
+	u := w.Undo
 	if u.FailedKernel != "" {
 		notes = append(notes, "kernel "+u.FailedKernel+" has failed its trial")
 	}
 	if u.NoFallback != "" {
 		notes = append(notes, "no fallback kernel: "+u.NoFallback)
 	}
-	return append(notes, stayNotes(u.Stays, most)...)
+	return notes
 }
 
 // StayNotes describes the packages that an undo leaves.

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/text/scrub"
+	"github.com/theseusd/theseus/model"
 )
 
 // Probes are the commands that probe-timeout limits.
@@ -106,15 +107,15 @@ func withProcesses(ctx context.Context, s records.Service, v records.View, p hos
 
 // Log implements host.Host. It ignores lines from before the last switch. If the service's own unit runs undisturbed, it quotes the
 // companion or the recipe's partner that is in trouble.
-func Log(ctx context.Context, l records.Local, name string) (string, error) {
+func Log(ctx context.Context, l records.Local, name string) (none model.LogExcerpt, err error) {
 	s := l.Service(name)
 	v, err := s.View()
 	if err != nil || v.Unit == "" {
-		return "", err
+		return none, err
 	}
 	r, err := NewRunner(s, v.RunAs, l.Member)
 	if err != nil {
-		return "", err
+		return none, err
 	}
 	u := records.UnitOf(v.Current.Manifest)
 	now, stateErr := u.State(ctx)
@@ -129,25 +130,26 @@ func Log(ctx context.Context, l records.Local, name string) (string, error) {
 		u.Name = trouble.Name
 	}
 	if err := r.learnSecrets(ctx, u); err != nil {
-		return "", err
+		return none, err
 	}
 	log := strings.TrimSpace(scrub.Output(r.mask(u.Log(ctx, v.Began))))
 	if err = errors.Join(stateErr, err); err != nil || log == "" {
-		return "", err
+		return none, err
 	}
-	return "the log of " + u.Name + " " + quoteLog(strings.Split(log, "\n")), nil
+	return excerptOf(u.Name, strings.Split(log, "\n")), nil
 }
 
-// quoteLog quotes the last lines of a log, and an earlier one that names a cause.
-func quoteLog(lines []string) string {
+// excerptOf takes the last lines of a unit's log, and an earlier one that names a cause.
+func excerptOf(name string, lines []string) model.LogExcerpt {
 	end := max(len(lines)-3, 0)
-	text := `ends with "` + shell.Excerpt(strings.Join(lines[end:], "\n")) + `"`
+	excerpt := model.LogExcerpt{Unit: name, End: shell.Excerpt(strings.Join(lines[end:], "\n"))}
 	for _, line := range slices.Backward(lines[:end]) {
 		if shell.NamesCause(line) {
-			return `has "` + shell.Excerpt(line) + `" and ` + text
+			excerpt.Cause = shell.Excerpt(line)
+			break
 		}
 	}
-	return text
+	return excerpt
 }
 
 // probeStopped returns a fixed probe result for a service that Stop has stopped. The probe commands are not

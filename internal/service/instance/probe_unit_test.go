@@ -34,9 +34,9 @@ func TestProbe_Unit(t *testing.T) {
 		h.Says(p.Stale, c.stale)
 		h.Says(p.Unproven, c.unproven)
 		h.Says(p.Companions.Name, c.companion)
-		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")), "")
+		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")).Unit, "")
 		h.Prints("journalctl", "last line")
-		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")), "the log of "+c.log+` ends with "last line"`)
+		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")).String(), "the log of "+c.log+` ends with "last line"`)
 	})
 }
 
@@ -55,7 +55,7 @@ func TestLog_Keepalived(t *testing.T) {
 		h.Unit(AppUnit, c.haproxy)
 		h.Unit(keepalived, c.keepalived)
 		h.Prints("journalctl", "last line")
-		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")), "the log of "+c.log+` ends with "last line"`)
+		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")).String(), "the log of "+c.log+` ends with "last line"`)
 	})
 }
 
@@ -113,13 +113,13 @@ func TestOldestProcess_IgnoresCommandsAndWorkers(t *testing.T) {
 	})
 }
 
-func TestQuoteLog(t *testing.T) {
+func TestExcerptOf(t *testing.T) {
 	for log, want := range map[string]string{
 		"a":                                   `ends with "a"`,
 		"a|b|c|d":                             `ends with "b c d"`,
 		"KeyError: old|KeyError: 'x'|a|b|c|d": `has "KeyError: 'x'" and ends with "b c d"`,
 	} {
-		if got := quoteLog(strings.Split(log, "|")); got != want {
+		if got := excerptOf("a", strings.Split(log, "|")).String(); got != "the log of a "+want {
 			t.Errorf("%s: got %s", log, got)
 		}
 	}

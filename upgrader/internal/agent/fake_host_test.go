@@ -93,7 +93,9 @@ func (h fakeHost) Inspect(context.Context, string, string) (host.Inspection, err
 	return h.inspection, h.errs["Inspect"]
 }
 
-func (h fakeHost) Log(context.Context, string) (string, error) { return "log of " + h.name, nil }
+func (h fakeHost) Log(context.Context, string) (model.LogExcerpt, error) {
+	return model.LogExcerpt{Unit: h.name, End: "oops"}, nil
+}
 
 func (h fakeHost) Present(context.Context, host.Place) string {
 	defer h.lock()()

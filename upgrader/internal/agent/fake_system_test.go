@@ -323,7 +323,7 @@ var (
 )
 
 func (w *world) stagedOnHosts(order model.HostRun) model.Upgrade {
-	up := model.Upgrade{ID: "u", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "d", Hosts: &order}, Options: w.options}
+	up := model.Upgrade{ID: "u", By: "admin", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "d", Hosts: &order}, Options: w.options}
 	up.Members = rollout.HostRows(&up, w.picture.Members, w.options.Exclude, ledger.Stamp())
 	return up
 }

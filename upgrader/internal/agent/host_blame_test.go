@@ -127,7 +127,8 @@ func TestUndoRun_GoesForward(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.patchWithFaults(ownLinks, whileNew("db"), neverIll)
 		w.runOnHosts(undoHosts)
-		w.expectUndo(model.UndoFailed, "with the old version: db; the host is healthy again")
+		w.expectUndo(model.UndoFailed, "with the old version: db")
+		w.expectRow("n2", model.StepFailed, "; the host is healthy again")
 		expect(w, "packages", len(w.upgrade().Member("n2").Host.Packages), 2)
 	})
 }

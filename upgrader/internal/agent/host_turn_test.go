@@ -75,7 +75,8 @@ func TestPatch_BreaksService(t *testing.T) {
 		w.at("n2 patch", func() { w.host("n2").sick = true })
 		w.runOnHosts(patchHosts)
 		w.wait(time.Minute)
-		w.expectRow("n2", model.StepFailed, "db is not healthy: refused; log of n2; changed packages: libc6 1 -> 2")
+		w.expectRow("n2", model.StepFailed, "db is not healthy: refused; the log of n2 ends with \"oops\"; changed packages: libc6 1 -> 2")
+		expect(w, "failures", fmt.Sprint(w.upgrade().Result.Failures), `[{n2 after 5s, db is not healthy: refused false {db [the log of n2 ends with "oops"]}}]`)
 		w.expectStory("n2", "stop patch start [failed]") // no undrain follows: the unhealthy instance stays drained
 		w.expectStops("n2")
 	})
@@ -289,7 +290,7 @@ func TestHostTurn_MemberRemovedDuringItsTurn(t *testing.T) {
 		w.expectText("result", w.upgrade().Final, "n2: it was removed from the cluster in the step leaving")
 		w.expectStops("n2")
 		rows := rollout.HostRows(w.upgrade(), w.picture.Members, nil, "")
-		w.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: w.upgrade().ID, Options: w.options, Members: rows})
+		w.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: w.upgrade().ID, By: "admin", Options: w.options, Members: rows})
 		w.finish()
 		w.expectCompleted()
 		expect(w, "reboots", w.hostsOf("reboot"), "n1 n3")

@@ -88,7 +88,7 @@ func TestUndo_Results(t *testing.T) {
 		"not cured": {func(w *world, _ *operatingSystem) { w.at("n2 reinstall", func() { w.host("n2").sick = true }) }, model.UndoFailed,
 			"the undo has failed: after", "stop patch start drain@old stop reinstall start [failed]"},
 		"dpkg fails": {func(_ *world, os *operatingSystem) { os.undoFails = "prerm" }, model.UndoFailed,
-			"1 -> 2; the undo has failed: prerm", "stop patch start drain@old stop reinstall start [failed]"},
+			"refused; the undo has failed: prerm", "stop patch start drain@old stop reinstall start [failed]"},
 		"refused": {func(_ *world, os *operatingSystem) { os.undoRefused = "no fit" }, "",
 			"no package was undone: no fit", "stop patch start [failed]"},
 		"all stays": {func(_ *world, os *operatingSystem) {

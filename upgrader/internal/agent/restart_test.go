@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 )
@@ -22,7 +23,8 @@ func TestRestart_Unhealthy(t *testing.T) {
 		w.at("n1 stop", func() { w.host("n1").sick = true })
 		w.beginRestart()
 		w.finish()
-		expect(w, "reason", w.upgrade().Member("n1").Reason, "not healthy within 5s: refused; log of n1")
+		expect(w, "reason", w.upgrade().Member("n1").Reason, "not healthy within 5s: refused")
+		expect(w, "failures", fmt.Sprint(w.upgrade().Result.Failures), `[{n1 not healthy within 5s: refused false {db [the log of n1 ends with "oops"]}}]`)
 		w.expectStory("n1", "stop start:old [failed]")
 		w.expectStops("n1")
 		w.expectBlame(false)

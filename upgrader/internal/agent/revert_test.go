@@ -24,7 +24,7 @@ func TestTurn_BadVersion(t *testing.T) {
 		waits  time.Duration
 		reason string
 	}{
-		"unhealthy":     {func(p *host.Probe) { p.Reason = "refused" }, 5 * time.Second, "not healthy within 5s: refused; log of n1"},
+		"unhealthy":     {func(p *host.Probe) { p.Reason = "refused" }, 5 * time.Second, "not healthy within 5s: refused; the log of n1 ends with \"oops\""},
 		"no version":    {func(p *host.Probe) { p.Version, p.NoVersion = "", "exit 1" }, 5 * time.Second, "not healthy within 5s: exit 1"},
 		"wrong version": {func(p *host.Probe) { p.Version = "0.9" }, 0, "it reports version 0.9, not 1.0.1"},
 		"old process":   {func(p *host.Probe) { p.Stale = "pid 7 runs the old tree" }, 0, "pid 7 runs the old tree"},
@@ -165,7 +165,8 @@ func TestRevert_Fails(t *testing.T) {
 			w.at("n1 stop", func() { w.host("n1").fails = map[string]int{"healthy:new": always, call: always} })
 			w.roll()
 			w.wait(2 * time.Second)
-			w.expectRow("n1", model.StepFailed, "not healthy within 1s: refused; log of n1; the revert to 1.0.0 failed too: "+c.reason)
+			w.expectRow("n1", model.StepFailed, "not healthy within 1s: refused; the revert to 1.0.0 failed too: "+c.reason)
+			expect(w, "logs of both versions", len(w.upgrade().Result.Failures[0].Logs), 2)
 			w.expectStory("n1", c.story)
 			w.expectStops("n1 n1")
 		})

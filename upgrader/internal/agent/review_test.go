@@ -24,7 +24,7 @@ func TestRecheck_FaultDuringSoakFailsUpgrade(t *testing.T) {
 		alter  func(*host.Probe)
 		reason string
 	}{
-		"unhealthy":      {func(p *host.Probe) { p.Reason = "refused" }, "db became unhealthy during the soak: refused; log of n2"},
+		"unhealthy":      {func(p *host.Probe) { p.Reason = "refused" }, "db became unhealthy during the soak: refused; the log of n2 ends with \"oops\""},
 		"died":           {func(p *host.Probe) { p.Restarts = 1 }, "it has died"},
 		"starts forever": {rebooting, "booting"},
 	} {
@@ -113,7 +113,7 @@ func TestUnhealthyInstances_ListedWithReason(t *testing.T) {
 		unwell := func() string { return fmt.Sprint(w.host("n1").current.agent.Services.Unwell(w.t.Context(), w.picture)) }
 		expect(w, "unwell", unwell(), "map[]")
 		w.host("n2").sick, w.host("n3").silent = true, true
-		expect(w, "unwell", unwell(), "map[n2:db on n2: refused; log of n2 n3:db on n3: its member does not answer]")
+		expect(w, "unwell", unwell(), "map[n2:db on n2: refused; the log of n2 ends with \"oops\" n3:db on n3: its member does not answer]")
 	})
 }
 

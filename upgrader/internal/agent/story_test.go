@@ -82,7 +82,18 @@ func (w *world) expectRow(host string, step model.Step, reason string) {
 	w.t.Helper()
 	row := w.upgrade().Member(host)
 	expect(w, "step of "+host, row.Step, step)
-	w.expectText("reason of "+host, row.Reason, reason)
+	w.expectText("reason of "+host, w.withDetails(row), reason)
+}
+
+// withDetails returns a row's reason with the logs and the work that follow it in the transcript.
+func (w *world) withDetails(row *model.Progress) string {
+	said := " " + row.ID + ": " + string(row.Step) + ": " + row.Reason
+	for _, line := range slices.Backward(w.upgrade().Transcript) {
+		if _, details, found := strings.Cut(line, said); found {
+			return row.Reason + details
+		}
+	}
+	return row.Reason
 }
 
 // expectImages compares the images of all hosts.

@@ -55,7 +55,7 @@ func TestTurn_CommandFails(t *testing.T) {
 		{"drain", "n1", model.StepFailed, "drain failed; db was not stopped", "drain undrain [failed]", false},
 		{"hand-over", "n2", model.StepFailed, "hand-over failed; db was not stopped", "drain hand-over undrain [failed]", false},
 		{"stop", "n1", model.StepFailed, "stop failed", "[leaving] stop-failed [failed] undrain", false},
-		{"start:new", "n1", model.StepReverted, "start:new failed; log of n1", "stop start:new stop start:old undrain [reverted]", true},
+		{"start:new", "n1", model.StepReverted, "start:new failed; the log of n1 ends with \"oops\"", "stop start:new stop start:old undrain [reverted]", true},
 	} {
 		run(t, c.call, 2, func(w *world) {
 			w.host(c.host).fails[c.call] = always

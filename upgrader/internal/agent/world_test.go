@@ -221,7 +221,7 @@ func (m *member) alterOn(image string, alter func(*host.Probe)) {
 }
 
 func (w *world) staged() model.Upgrade {
-	return model.Upgrade{ID: "u", From: versions["old"], Phase: model.PhaseStaged,
+	return model.Upgrade{ID: "u", By: "admin", From: versions["old"], Phase: model.PhaseStaged,
 		Archive: model.Archive{Digest: "d", Version: w.build.Version, Service: "db", Services: []model.ServiceBuild{w.build}}}
 }
 
@@ -241,7 +241,7 @@ func (w *world) begin() {
 }
 
 func (w *world) start() {
-	w.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: w.options, Members: w.rows(*w.upgrade())})
+	w.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", By: "admin", Options: w.options, Members: w.rows(*w.upgrade())})
 }
 
 // roll runs a whole upgrade.

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -147,7 +147,7 @@ func (f facts) securityWaits(h coveredHost, s scheduleFacts) (all []wait) {
 		w.schedules = []scheduleFacts{s}
 		if entry != nil {
 			w.Cause = "security-withheld"
-			w.Why, w.version = runview.CauseOf(entry.Reason), entry.String()
+			w.Why, w.version = legacy.WithheldCause(*entry), entry.String()
 		} else if u.LeftOut == "" && len(paused) > 0 {
 			w.Cause, w.Run = "security-paused", paused[0].ID
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -71,7 +70,7 @@ func failedTurn(f facts, up *model.Upgrade, row model.Progress) wait {
 	if up.Phase != model.PhaseFailed || !ill(row) {
 		return wait{}
 	}
-	w := f.newWait("unrepaired", "ill/"+up.ID, up.ID, up.Ended, withheld.Reason(runview.CauseOf(row.Reason)), row.ID)
+	w := f.newWait("unrepaired", "ill/"+up.ID, up.ID, up.Ended, withheld.Reason(legacy.CauseIn(up, row.Reason)), row.ID)
 	if those(up.Members, ill)[0].ID != row.ID {
 		w.key += "/" + row.ID
 	}

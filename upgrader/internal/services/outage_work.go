@@ -144,7 +144,8 @@ func (w *outageWork) fail(p *outagePart, cause error) {
 	if cause == nil {
 		return
 	}
-	p.result.Failure = cause.Error()
+	details := step.DetailsOf(cause)
+	p.result.Failure, p.result.Fault = rollout.Recordable(&w.run, details.Reason(), details.Fault)
 	if len(w.run.Archive.Services) > 1 {
 		p.result.Failure = p.Service + ": " + p.result.Failure
 	}
@@ -159,7 +160,7 @@ func (w *outageWork) report(ctx context.Context) fsm.OutageReport {
 		p.result.Stopped = s.Held && (p.Stopped || p.result.Stopped)
 		r.Results = append(r.Results, p.result)
 		if p.result.Failure != "" {
-			p.note = "failed: " + p.result.Failure
+			p.note = "failed: " + p.result.Failure + p.result.Fault.Quoted()
 		}
 		if p.note != "" {
 			notes = append(notes, p.note)
@@ -276,7 +277,7 @@ func (w *outageWork) blame(ctx context.Context, p *outagePart, err error) error 
 	}
 	_, _ = w.Monitor.Probe(ctx, p.Service) // only renews the member's report
 	p.result.Blame = !w.outage.Stage.Back()
-	return step.Failure(w.WithLog(ctx, p.Service, err.Error()))
+	return step.Detailed{Cause: err.Error(), Fault: w.FaultOf(ctx, p.Service)}
 }
 
 // healthWait returns how long an instance may take to become healthy. The way back ignores the run's option.

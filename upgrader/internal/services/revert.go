@@ -38,12 +38,12 @@ func (t *turn) Undo(ctx context.Context, cause error) error {
 	if s.Image != t.target {
 		t.Journal.Stage = journal.StageFailedEarly
 	} else if !step.IsBlameless(cause) {
-		t.Journal.Failure = t.WithLog(ctx, s.Name, cause.Error())
+		t.Journal.Fault = t.FaultOf(ctx, s.Name)
 		if !t.Upgrade.Turn.Back && kind.Of(t.Upgrade).HasPackage {
 			t.Journal.Stage = journal.StageFailedBuild
 		}
 	}
-	t.Log.Warn("the turn of a service has failed", "service", s.Name, "reason", t.Journal.Failure)
+	t.Log.Warn("the turn of a service has failed", "service", s.Name, "reason", t.Journal.Failure+t.Journal.Fault.Quoted())
 	if err := crash.Point("service-fail", t.Save); err != nil {
 		return err
 	}
@@ -90,8 +90,9 @@ func (t *turn) recover(ctx context.Context) error {
 		err = t.BringBack(ctx, false)
 	}
 	if step.IsFailure(err) {
-		return t.end(model.StepFailed,
-			fmt.Sprintf("%s; the revert to %s failed too: %s", reason, t.Row.From, t.WithLog(ctx, t.Build.Name, err.Error())))
+		end := t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %v", reason, t.Row.From, err))
+		end.Fault.Logs = slices.Concat(end.Fault.Logs, t.FaultOf(ctx, t.Build.Name).Logs)
+		return end
 	} else if err != nil {
 		return err
 	}

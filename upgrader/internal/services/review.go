@@ -26,9 +26,10 @@ type suspect struct {
 	host, why string
 	pending   bool // it is starting or full, its member does not answer, or its clients fail for a reason that may lie elsewhere
 	crashed   bool
+	fault     model.Fault
 }
 
-func (d suspect) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why) }
+func (d suspect) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why+d.fault.Quoted()) }
 
 // suspects probes the instances that must be healthy now, and returns those that are not.
 func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []suspect) {
@@ -40,7 +41,7 @@ func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[str
 				continue
 			}
 			answer, answered := now.ByMember[row.ID]
-			d := suspect{row: row, host: members[row.ID].Name, why: answer.Reason, crashed: answer.Crashed}
+			d := suspect{row: row, host: members[row.ID].Name, why: answer.Reason, crashed: answer.Crashed, fault: answer.Fault}
 			d.pending = answer.Starting || answer.Full
 			switch {
 			case !answered:
@@ -106,7 +107,7 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *executor.Task) error {
 			}
 		}
 		if d, found := culprit(suspects, excused); found {
-			t.Outcome = rollout.Sick(up, d.row, d.host, d.why)
+			t.Outcome = rollout.Sick(up, d.row, d.host, d.why, d.fault)
 			return nil
 		}
 		if t.Waiting() == nil { // set the reason only once, because its text may differ in each probe

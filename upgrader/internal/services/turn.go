@@ -63,7 +63,7 @@ func (t *turn) take(ctx context.Context) (err error) {
 func (t *turn) has(c manifest.Command) bool { return slices.Contains(t.Build.Commands, string(c)) }
 
 func (t *turn) end(to model.Step, reason string) step.Ending {
-	return step.Ending{To: to, Reason: reason, Blame: t.Journal.Stage == journal.StageFailedBuild}
+	return step.Ending{To: to, Reason: reason, Blame: t.Journal.Stage == journal.StageFailedBuild, Fault: t.Journal.Fault}
 }
 
 // Perform switches the service to the turn's tree. It needs no quorum, and neither does the revert of an unhealthy version.

@@ -16,10 +16,10 @@ import (
 // fakeHost is a host.Host without a root helper: the daemon's exit interrupts a switch.
 type fakeHost struct{ *process }
 
-func (fakeHost) Drift(context.Context, string) ([]string, error) { return nil, nil }
-func (fakeHost) Log(context.Context, string) (string, error)     { return "", nil }
-func (fakeHost) Present(context.Context, host.Place) string      { return "" }
-func (fakeHost) Prune(context.Context, string, []string) error   { return nil }
+func (fakeHost) Drift(context.Context, string) ([]string, error)               { return nil, nil }
+func (fakeHost) Log(context.Context, string) (log model.LogExcerpt, err error) { return log, nil }
+func (fakeHost) Present(context.Context, host.Place) string                    { return "" }
+func (fakeHost) Prune(context.Context, string, []string) error                 { return nil }
 
 func (fakeHost) TryClients(context.Context, string, clientcheck.Selection) (clientcheck.Report, error) {
 	return clientcheck.Report{}, nil

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -64,8 +64,8 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 	return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
 		var rows [][]string
 		for _, one := range all {
-			if !one.ByHand() && !table.Wide(w) {
-				one.Reason = runview.CauseOf(one.Reason)
+			if !table.Wide(w) {
+				one.Reason = legacy.WithheldCause(one)
 			}
 			if one.Run != "" {
 				one.By = "run " + target.Short(one.Run)

@@ -250,12 +250,15 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 	}
 	fresh := newTranscriptLines(s.printed, u.Transcript)
 	s.printed = append(s.printed, fresh...)
-	if !s.whole {
-		fresh = shownLines(fresh)
+	r, err := runview.Decode(u.Raw)
+	if err != nil {
+		fmt.Fprintln(s.status, table.Printable(err.Error()))
+	} else if !s.whole {
+		fresh = r.ShownLines(len(fresh))
 	}
 	now := ViewOf(u).Live()
 	if s.screen != nil {
-		s.screen.See(u, now.Wording, fresh, facts(u, now))
+		s.screen.See(u, now.Wording, fresh, facts(u, now, r.FailedTurns()))
 		return
 	}
 	for _, line := range fresh {
@@ -274,7 +277,7 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 }
 
 // facts returns the lines that the live screen shows besides members and transcript.
-func facts(u client.Upgrade, now Live) (all []live.Fact) {
+func facts(u client.Upgrade, now Live, failed []runview.Evidence) (all []live.Fact) {
 	add := func(name, text string) {
 		if text != "" {
 			all = append(all, live.Fact{Name: name, Text: text, Bad: name == "blocked by" || name == "cause"})
@@ -282,7 +285,11 @@ func facts(u client.Upgrade, now Live) (all []live.Fact) {
 	}
 	add("note", now.Note)
 	add("blocked by", blockedBy(u))
-	add("cause", failedTurns(u))
+	var causes []string
+	for _, e := range failed {
+		causes = append(causes, e.String())
+	}
+	add("cause", strings.Join(causes, "; "))
 	if u.WaitingFor == nil {
 		add("now", u.WorkingState)
 	}
@@ -297,21 +304,6 @@ func facts(u client.Upgrade, now Live) (all []live.Fact) {
 		add("you can", strings.Join(w.Choices, "; "))
 	}
 	return all
-}
-
-// failedTurns says why turns have failed, also while they are being undone.
-func failedTurns(u client.Upgrade) string {
-	var causes []string
-	for _, n := range u.Nodes {
-		reason := cmp.Or(n.Host, &model.HostWork{}).Failure
-		if step := model.Step(n.Step); step == model.StepFailed || step == model.StepReverted {
-			reason = n.Reason
-		}
-		if reason != "" {
-			causes = append(causes, n.Name+": "+runview.CauseOf(reason))
-		}
-	}
-	return strings.Join(causes, "; ")
 }
 
 // staging reports once that a package is still being staged.

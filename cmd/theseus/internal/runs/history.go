@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
@@ -93,8 +94,8 @@ func historyTable(w io.Writer, all []runview.Past) {
 			from = "-"
 		}
 		reason := p.Final
-		if !table.Wide(w) {
-			reason = runview.CauseOf(reason)
+		if p.StartedBy == "" && !table.Wide(w) {
+			reason = legacy.Failure(reason).Cause
 		}
 		if !t.Versioned && !table.Wide(w) {
 			reason = table.Cut(reason, 60)

@@ -45,7 +45,7 @@ func (upgradeView) WriteMembers(w io.Writer, r runview.Run) {
 	table.Head(w, "MEMBER", "STEP", "VERSION", "IMAGE", "ATTEMPT", "API", "REASON")
 	for _, n := range r.Nodes {
 		table.Row(w, n.Name, kind.StepWord(n.Step, n.Host), model.VersionLabel(n.Version, n.DebVersion), table.Short(n.Image),
-			strconv.Itoa(n.Attempt), n.API, runview.CauseOf(n.Reason))
+			strconv.Itoa(n.Attempt), n.API, n.Reason)
 	}
 }
 

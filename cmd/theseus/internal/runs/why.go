@@ -33,20 +33,10 @@ func WhyTable(w io.Writer, raw json.RawMessage) error {
 	}
 	screenOf(r, more.Params.Calls...).write(w)
 	if !r.Ended() && len(r.AllCauses()) == 0 {
-		lines := shownLines(r.Transcript)
+		lines := r.ShownLines(len(r.Transcript))
 		table.Brief(w, "last", lines[max(0, len(lines)-linesOfWhy):]...)
 	}
 	return nil
-}
-
-// shownLines returns a transcript without its internal steps.
-func shownLines(transcript []string) (shown []string) {
-	for _, line := range transcript {
-		if line = runview.Line(line); line != "" {
-			shown = append(shown, line)
-		}
-	}
-	return shown
 }
 
 // explainRun shows WhyTable. For a run on hosts it adds the reasons why patching needs a person.

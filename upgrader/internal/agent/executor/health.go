@@ -55,7 +55,7 @@ func (t *Turn) describe(ctx context.Context, o Observation, ofService, ofHost st
 		return fmt.Errorf("%s%w", ofService, err)
 	}
 	t.Journal.Ill = local.AppendMissing(t.Journal.Ill, o.Service)
-	return step.Failure(t.WithLog(ctx, o.Service, ofHost+err.Error()))
+	return step.Detailed{Cause: ofHost + err.Error(), Fault: t.FaultOf(ctx, o.Service)}
 }
 
 // probation waits until the services are healthy, and then for the run's probation time, in which they must stay

@@ -116,7 +116,13 @@ func (j BaseJob) Undo(_ context.Context, cause error) error {
 	if err := j.SaveFailure(cause); err != nil {
 		return err
 	}
-	return step.Ending{To: model.StepFailed, Reason: j.Journal.Failure}
+	return j.FailedEnding()
+}
+
+// FailedEnding ends the turn with the failure that SaveFailure has kept.
+func (j BaseJob) FailedEnding() step.Ending {
+	failure := step.Detailed{Cause: j.Journal.Failure, Remedy: j.Journal.Remedy}
+	return step.Ending{To: model.StepFailed, Reason: failure.Reason(), Fault: j.Journal.Fault}
 }
 
 // SaveFailure keeps the first cause for Failed.
@@ -124,7 +130,10 @@ func (j BaseJob) SaveFailure(cause error) error {
 	if j.Journal.Failure != "" {
 		return nil
 	}
-	j.Journal.Failure = cause.Error()
+	details := step.DetailsOf(cause)
+	j.Journal.Failure = details.Cause
+	j.Journal.Remedy = details.Remedy
+	j.Journal.Fault = details.Fault
 	j.Log.Warn("the turn of this host has failed", "reason", cause)
 	return crash.Point("host-fail", j.Save)
 }

@@ -165,7 +165,7 @@ func (o *Outage) Start(ctx context.Context) (failed error) {
 		if step.Retryable(err) {
 			return err
 		} else if err != nil && failed == nil {
-			failed = step.Failure(o.WithLog(ctx, service, err.Error()))
+			failed = step.Detailed{Cause: err.Error(), Fault: o.FaultOf(ctx, service)}
 		}
 	}
 	o.Journal.Stopped = slices.DeleteFunc(o.Journal.Stopped, func(service string) bool { return !o.deferred(service) })

@@ -113,10 +113,11 @@ func (t *Task) StepTo(row model.Progress, end step.Ending) rollout.Action {
 	if kind.Of(t.Upgrade).TakesHost {
 		row.Host = cmp.Or(row.Host, &model.HostWork{}) // a kind need not record any work
 	}
-	note := strings.TrimSuffix(kind.StepWord(string(end.To), row.Host)+": "+end.Reason, ": ")
-	return rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: t.Upgrade.ID, Member: t.Self.ID, Attempt: row.Attempt,
-		From: row.Step, To: end.To, Boot: t.Self.Boot, Reason: end.Reason, Note: t.Self.Name + ": " + note,
-		Failed: end.Blame, LeftUnhealthy: end.LeftUnhealthy}}
+	note := strings.TrimSuffix(kind.StepWord(string(end.To), row.Host)+": "+end.Text(), ": ")
+	c := fsm.TurnStep{ID: t.Upgrade.ID, Member: t.Self.ID, Attempt: row.Attempt, From: row.Step, To: end.To, Boot: t.Self.Boot,
+		Note: t.Self.Name + ": " + note, Failed: end.Blame, LeftUnhealthy: end.LeftUnhealthy}
+	c.Reason, c.Fault = rollout.Recordable(t.Upgrade, end.Reason, end.Fault)
+	return rollout.Action{Op: fsm.OpTurnStep, Body: c}
 }
 
 // SetChecked makes the result of this host's checks the task's outcome. Any finding fails them.

@@ -50,7 +50,10 @@ type Host struct {
 	Rebooting string `json:"rebooting,omitempty"`
 	// Failure is why the turn has failed. Once it is set, the turn is never resumed.
 	Failure string `json:"failure,omitempty"`
-	Undo    *Undo  `json:"undo,omitempty"`
+	// Remedy and Fault belong to Failure.
+	Remedy string      `json:"remedy,omitempty"`
+	Fault  model.Fault `json:"fault,omitzero"`
+	Undo   *Undo       `json:"undo,omitempty"`
 	// Ill names the services, units and other parts of the host that have had a fault in the turn or its undo.
 	Ill []string `json:"ill,omitempty"`
 	// Full names the services that have failed the turn because they were full, or limited their clients.
@@ -118,6 +121,8 @@ type Undo struct {
 	Declined string                `json:"declined,omitempty"` // why their reinstallation has not begun
 	Result   model.UndoResult      `json:"result,omitempty"`
 	Failure  string                `json:"failure,omitempty"` // of the last round that has failed
+	Remedy   string                `json:"remedy,omitempty"`  // of Failure
+	Logs     []model.LogExcerpt    `json:"logs,omitempty"`    // of Failure
 
 	Scope    UndoScope `json:"scope,omitempty"`
 	Well     []string  `json:"well,omitempty"`     // the daemons that were healthy before this round

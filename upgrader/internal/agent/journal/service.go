@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+
+	"github.com/theseusd/theseus/model"
 )
 
 // Service is the state of a service's turn, kept on the host so that it is available when the cluster is not. Each
@@ -22,7 +24,8 @@ type Service struct {
 	// OwnTest says when the healthy command of host.yaml has passed before the stop.
 	OwnTest OwnTestStage `json:"own-test,omitempty"`
 	// Failure is why the turn has reached one of the failed stages. It is then never resumed.
-	Failure string `json:"failure,omitempty"`
+	Failure string      `json:"failure,omitempty"`
+	Fault   model.Fault `json:"fault,omitzero"` // of Failure
 }
 
 // Stage says how far the switch of a turn has come. It is "" before the switch.

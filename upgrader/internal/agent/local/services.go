@@ -47,13 +47,14 @@ func (c *Config) RunCurrent(ctx context.Context, service string, command manifes
 	return c.Command(ctx, s, command)
 }
 
-// WithLog adds the end of the service's log to a failure.
-func (c *Config) WithLog(ctx context.Context, service, reason string) string {
+// FaultOf returns the fault of a service that has failed, with the end of its log.
+func (c *Config) FaultOf(ctx context.Context, service string) model.Fault {
+	fault := model.Fault{Service: service}
 	switch log, err := c.Host.Log(ctx, service); {
 	case err != nil:
 		c.Log.Warn("could not read the log of a service", "service", service, "error", err)
-	case log != "":
-		return reason + "; " + log
+	case log.Unit != "":
+		fault.Logs = []model.LogExcerpt{log}
 	}
-	return reason
+	return fault
 }

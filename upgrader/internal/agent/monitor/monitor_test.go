@@ -134,11 +134,11 @@ func TestInspect_RunsSafeToStop(t *testing.T) {
 	checkCases(t, func(r *Rig) { r.Services[0].Threshold = 2 }, func(r *Rig) string {
 		answer, err := monitorOf(r).inspect(r.Ctx, Question{Service: "db", Image: "new", Spare: true, Log: true})
 		r.Must(err)
-		return fmt.Sprint(r.Calls, answer.Needed, answer.Reason)
+		return fmt.Sprint(r.Calls, answer.Needed, answer.Reason, answer.Fault.Quoted())
 	}, Cases{
 		"safe":             {AsIs, "[safe-to-stop]"},
 		"needed":           {Fails("safe-to-stop"), "[safe-to-stop safe-to-stop]safe-to-stop failed"},
-		"unhealthy":        {All(Probed, Sick("db")), "[]refused; its log"},
+		"unhealthy":        {All(Probed, Sick("db")), "[]refused; the log of db ends with \"x\""},
 		"already upgraded": {OnNewTree, "[]"},
 	})
 }

@@ -34,7 +34,7 @@ type Question struct {
 	// Inspect also asks for the host.Inspection of a switch to Image.
 	Inspect bool   `json:"inspect,omitempty"`
 	Image   string `json:"image,omitempty"` // "" is the current one
-	// Log adds the end of the service's log to the reason of an unhealthy instance.
+	// Log also asks for the Fault of an unhealthy instance.
 	Log bool `json:"log,omitempty"`
 	// Clients, if it has a Run, also repeats the client checks of a healthy instance.
 	Clients Comparison `json:"clients,omitzero"`
@@ -59,6 +59,8 @@ type Answer struct {
 	TurnsAway bool `json:"turns-away,omitempty"`
 	// LostOwnTest is the failure of Question.OwnTest.
 	LostOwnTest string `json:"lost-own-test,omitempty"`
+
+	Fault model.Fault `json:"fault,omitzero"` // see Question.Log
 }
 
 func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err error) {
@@ -86,7 +88,7 @@ func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err
 		}
 	}
 	if q.Log && !answer.Healthy && !answer.Starting {
-		answer.Reason = mon.WithLog(ctx, s.Name, answer.Reason)
+		answer.Fault = mon.FaultOf(ctx, s.Name)
 	}
 	if q.Drift {
 		drift, err := mon.Host.Drift(ctx, q.Service)

@@ -62,7 +62,9 @@ func (h stubHost) Drift(context.Context, string) ([]string, error) {
 func (h stubHost) Inspect(context.Context, string, string) (host.Inspection, error) {
 	return h.r.Inspection, nil
 }
-func (stubHost) Log(context.Context, string) (string, error) { return "its log", nil }
+func (stubHost) Log(context.Context, string) (model.LogExcerpt, error) {
+	return model.LogExcerpt{Unit: "db", End: "x"}, nil
+}
 func (h stubHost) Prune(context.Context, string, []string) error {
 	return step.ResultError(h.r.Call("prune"))
 }

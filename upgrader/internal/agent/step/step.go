@@ -17,6 +17,33 @@ type Failure string
 
 func (f Failure) Error() string { return string(f) }
 
+// Detailed is a Failure with the parts that a run records or leaves out separately.
+type Detailed struct {
+	Cause  string
+	Remedy string // an undo makes it needless
+	model.Fault
+}
+
+// DetailsOf returns the parts of a failure.
+func DetailsOf(err error) Detailed {
+	if d, detailed := err.(Detailed); detailed { // a wrapped one has more text than its parts
+		return d
+	}
+	return Detailed{Cause: err.Error()}
+}
+
+// Reason returns the text without the logs.
+func (d Detailed) Reason() string {
+	if d.Remedy == "" {
+		return d.Cause
+	}
+	return d.Cause + "; " + d.Remedy
+}
+
+func (d Detailed) Error() string { return d.Reason() + d.Quoted() }
+
+func (d Detailed) Unwrap() error { return Failure(d.Cause) }
+
 type retry struct{ error }
 
 // Retry returns an error that repeats its step even if err is a failure, as that of a gate before the turn is claimed.
@@ -37,9 +64,14 @@ type Ending struct {
 	To                   model.Step
 	Reason               string
 	Blame, LeftUnhealthy bool // see fsm.TurnStep
+	Fault                model.Fault
+	Work                 string // clauses for the transcript that repeat the fields of model.HostWork
 }
 
-func (e Ending) Error() string { return strings.TrimSuffix(string(e.To)+": "+e.Reason, ": ") }
+func (e Ending) Error() string { return strings.TrimSuffix(string(e.To)+": "+e.Text(), ": ") }
+
+// Text returns the reason with all details.
+func (e Ending) Text() string { return e.Reason + e.Fault.Quoted() + e.Work }
 
 // IsFailure reports whether err is or wraps a Failure.
 func IsFailure(err error) bool { return errors.As(err, new(Failure)) }

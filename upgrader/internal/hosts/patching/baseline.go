@@ -183,7 +183,7 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 	case len(v.Faults) == 1 && v.OwnTest:
 		return nil, fmt.Errorf("the host is worse off than before its turn: %w", err)
 	case len(v.Faults) > 0:
-		return nil, fmt.Errorf("the host is worse off than before its turn: %w; %s", err, baseline.LossRemedy)
+		return nil, step.Detailed{Cause: "the host is worse off than before its turn: " + err.Error(), Remedy: baseline.LossRemedy}
 	case len(v.Warnings) > 0:
 		return natural.First(v.Warnings, maxWarnings), t.noteByTurn(ctx, b, v)
 	}

@@ -1,7 +1,6 @@
 package patching
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -11,7 +10,6 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -153,40 +151,26 @@ func (t *turn) Undo(ctx context.Context, cause error) error {
 	if err := t.takeBack(ctx); err != nil {
 		return err
 	}
-	reason, stopped := t.Journal.Failure, len(t.Journal.Stopped) > 0
+	end := t.FailedEnding()
+	stopped := len(t.Journal.Stopped) > 0
 	if err := t.Start(ctx); step.Retryable(err) {
 		return err
 	} else if err != nil && stopped {
-		reason += "; then " + err.Error()
+		details := step.DetailsOf(err)
+		end.Reason += "; then " + details.Reason()
+		end.Fault.Logs = slices.Concat(end.Fault.Logs, details.Logs)
 	}
 	switch err := t.look(ctx); {
 	case step.Retryable(err):
 		return err
 	case err == nil:
 		t.noteResult()
-		undone := t.noteUndo()
+		t.noteUndo()
 		t.work.Blame = t.blame()
 		if err := t.record(ctx, "", ""); err != nil {
 			return err
 		}
-		if len(t.Journal.OldFiles) > 0 {
-			reason += "; other units were restarted for a new " + natural.List(t.Journal.OldFiles, hostrun.Few)
-		}
-		reason += describeChanges(t.order, t.work.Packages) + undone + describeDowngrade(t.work, t.downgrades(ctx))
+		t.describeEnd(ctx, &end)
 	}
-	return step.Ending{To: model.StepFailed, Reason: reason}
-}
-
-func describeChanges(order model.HostRun, changes []model.PackageChange) string {
-	var all []string
-	for _, p := range changes {
-		all = append(all, fmt.Sprintf("%s %s -> %s", p.Name, cmp.Or(p.From, "(new)"), p.To))
-	}
-	switch {
-	case len(all) > 0:
-		return "; changed packages: " + hostrun.NamedOrCounted(all)
-	case order.Patch:
-		return "; no package was changed"
-	}
-	return ""
+	return end
 }

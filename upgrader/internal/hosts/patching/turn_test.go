@@ -138,9 +138,9 @@ func TestHostLook_SavesOwedAfterStart(t *testing.T) {
 func TestHostWatch_Verdicts(t *testing.T) {
 	const passed = "done"
 	checkCases(t, patches, func(r *Rig) string { return fmt.Sprint(turnOf(r).bareStep(r.Ctx, rollout.Watch)) }, Cases{
-		"never healthy":                   {Sick("db"), "after 5s, db is not healthy: refused; its log"},
-		"never healthy, in a new process": {All(Sick("db"), func(r *Rig) { turnOf(r).Row.Boot = "earlier" }), "after 5s, db is not healthy: refused; its log"},
-		"becomes unhealthy":               {After(time.Second, Sick("db")), "during its probation, db is not healthy: refused; its log"},
+		"never healthy":                   {Sick("db"), "after 5s, db is not healthy: refused; the log of db ends with \"x\""},
+		"never healthy, in a new process": {All(Sick("db"), func(r *Rig) { turnOf(r).Row.Boot = "earlier" }), "after 5s, db is not healthy: refused; the log of db ends with \"x\""},
+		"becomes unhealthy":               {After(time.Second, Sick("db")), "during its probation, db is not healthy: refused; the log of db ends with \"x\""},
 		"restarted":                       {Process("1", "2"), "db was restarted during its probation"},
 		"its process becomes unknown":     {Process("1", ""), passed},
 		"its process becomes known":       {Process("", "1"), passed},
@@ -151,7 +151,7 @@ func TestHostFail_NamesFailedStart(t *testing.T) {
 	checkCases(t, patches, func(r *Rig) string {
 		return turnOf(r).Undo(r.Ctx, step.Failure("cause")).Error()
 	}, Cases{
-		"the start fails":         {All(stoppedDB, Fails("start db")), "failed: cause; then start db failed; its log; no package was changed"},
+		"the start fails":         {All(stoppedDB, Fails("start db")), "failed: cause; then start db failed; the log of db ends with \"x\"; no package was changed"},
 		"after-start fails again": {All(Has("after-start"), Fails("after-start"), func(r *Rig) { turnOf(r).Journal.Started = []string{"db"} }), "failed: cause; no package was changed"},
 	})
 }

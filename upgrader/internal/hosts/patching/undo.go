@@ -5,21 +5,18 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/testrig/crash"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 )
 
 // This file takes the work of a failed turn back, on a host that has kept the old versions.
@@ -134,7 +131,7 @@ func (t *turn) takeBack(ctx context.Context) error {
 		}
 		t.Journal.Undo = u
 		t.Journal.Drained = nil // the turn may have failed after its undrain
-		t.Journal.Failure = strings.TrimSuffix(t.Journal.Failure, "; "+baseline.LossRemedy)
+		t.Journal.Remedy = ""
 	}
 	t.work.Failure = t.Journal.Failure
 	t.Options.Ignore = append(slices.Clone(t.Options.Ignore), model.IgnoreUnhealthy) // a broken instance may have to be killed
@@ -280,14 +277,14 @@ func (t *turn) proveUndo(ctx context.Context) error {
 	return t.BringBack(ctx, false)
 }
 
-// noteUndo adds the undo to the result of a failed turn, and describes it.
-func (t *turn) noteUndo() string {
+// noteUndo adds the undo to the result of a failed turn.
+func (t *turn) noteUndo() {
 	j := t.Journal.Undo
 	if t.order.Undo && t.work.Undo != nil && (len(t.work.Packages) > 0 || t.work.Stage != "") {
 		t.work.Undo.Result = model.UndoFailed
 	}
 	if j == nil {
-		return ""
+		return
 	}
 	u := *cmp.Or(t.work.Undo, &model.HostUndo{})
 	u.Result = j.Result
@@ -298,26 +295,4 @@ func (t *turn) noteUndo() string {
 		u.Result = model.UndoFailed
 		t.work.Packages = named(j.Changed, without(system.NamesOf(j.Changed), j.Returned))
 	}
-	parts := hostrun.UndoNotes(t.work)
-	if len(j.Returned) > 0 {
-		parts = append(parts, "updated again, because a daemon failed with the old version: "+natural.List(j.Returned, hostrun.Few))
-	}
-	if j.Declined != "" && len(j.Reverted)+len(j.Forward) > 0 {
-		parts = append(parts, "the undo could not go on: "+j.Declined)
-	} else if j.Declined != "" {
-		parts = append(parts, "no package was undone: "+j.Declined)
-	}
-	switch j.Result {
-	case model.Undone:
-		if stay := without(system.NamesOf(hostrun.Undoable(t.work)), j.Reverted); len(stay) > 0 && !t.order.Undo {
-			parts = append(parts, "still updated: "+hostrun.NamedOrCounted(stay))
-		}
-		parts = append(parts, "the host is healthy again")
-		if len(t.work.Warnings) > 0 {
-			parts = append(parts, "warning: "+natural.List(t.work.Warnings, 3))
-		}
-	case model.UndoFailed:
-		parts = append(parts, "the undo has failed: "+j.Failure)
-	}
-	return strings.TrimSuffix("; "+strings.Join(parts, "; "), "; ")
 }

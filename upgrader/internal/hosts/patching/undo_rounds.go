@@ -118,7 +118,10 @@ func (t *turn) afterFailedRound(ctx context.Context, u *journal.Undo, cause erro
 		return err
 	}
 	u.Result = model.UndoFailed
-	u.Failure = cause.Error()
+	details := step.DetailsOf(cause)
+	u.Failure = details.Cause
+	u.Remedy = details.Remedy
+	u.Logs = details.Logs
 	if back := t.needs.WayBack; back != nil && back.ConfigNote != "" {
 		u.Failure += "; " + back.ConfigNote
 	}
