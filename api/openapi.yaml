@@ -788,6 +788,7 @@ components:
         Detail: {type: string, description: "its obstacle, its wait or its result, for display"}
         Done: {type: integer, description: how many of its hosts have nothing left to do}
         By: {type: string, description: who has staged it}
+        NeedsOperator: {type: boolean, description: the param needs-operator of a run that is on record}
         StartedBy: {type: string, description: who has started its last try; omitted for a run from before release 1.8}
         OrderedBy: {type: string, description: "StartedBy and By in one text, for display"}
         TakenBack: {$ref: "#/components/schemas/TakenBack"}
@@ -1000,6 +1001,7 @@ components:
         failed: {type: boolean, description: its own installation has failed}
         downgraded: {type: boolean, description: Theseus has withheld it because another tool has taken it back}
         blamed: {type: boolean, description: "a person has withheld it, and so has Theseus"}
+        failed-on: {type: string, description: the name of the host on which that run has failed}
         search-on: {type: string, description: the id of the first host on which a schedule may try it again}
         warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending, or only for a kernel's headers and tools"}
     JudgedUpdate:
@@ -1498,6 +1500,7 @@ components:
         asked-by: {type: string, description: the user who requested the rollback or the stop; omitted if neither was requested}
         final-state: {type: string}
         by: {type: string, description: who staged it}
+        undone: {type: boolean, description: "it has failed, and each failed turn was taken back"}
         started-by: {type: string, description: who started this try; omitted for a run from before release 1.8}
         ordered-by: {type: string, description: "started-by and by in one text, for display"}
         taken-back: {$ref: "#/components/schemas/TakenBack"}

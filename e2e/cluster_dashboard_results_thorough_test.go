@@ -44,7 +44,7 @@ func TestDashboard_HistoryOfFailedMigration(t *testing.T) {
 	check(t, p.Visit("History"))
 	shows(t, p, "no such table", "The migration's log")
 	must[string](t)(p.Value(`document.querySelectorAll("tbody button")[1].click() ?? null`))
-	shows(t, p, "kv was rolled back to 1.0.0, as admin asked.", "By bob (staged by admin).", "the migration fill failed", "kv leader")
+	shows(t, p, "kv was rolled back to 1.0.0, as admin asked.", "Started by bob (staged by admin).", "the migration fill failed", "kv leader")
 	hides(t, p, "The run has failed.", "Theseus leader")
 	must[string](t)(p.Value(`document.querySelector(".summary a").click() ?? null`))
 	shows(t, p, "Log of fill", "no such table")

@@ -83,6 +83,8 @@ type Outage struct {
 	Unknown bool `json:"unknown,omitempty" level:"13"`
 	// Outdated is set once all instances have been healthy on the old version again. The next run makes a new backup.
 	Outdated bool `json:"outdated,omitempty" level:"13"`
+	// Owed holds the serving migrations that were unfinished in the data of the backup. They are again after an undo.
+	Owed []OwedMigration `json:"owed,omitempty" level:"13"`
 	// Stranded names the hosts that stay held after the way back, because they lack the old version.
 	Stranded []string `json:"stranded,omitempty" level:"13"`
 }

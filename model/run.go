@@ -23,6 +23,8 @@ type Run struct {
 	OrderedBy string `json:",omitempty"`
 	// TakenBack is set if a later undo has taken the updates of a patch back.
 	TakenBack *TakenBack `json:",omitempty"`
+	// NeedsOperator is the param needs-operator of a run that is on record.
+	NeedsOperator bool `json:",omitempty"`
 	// Undone is set if the run has failed, and each failed turn was taken back. The hosts that were done keep their changes.
 	Undone bool `json:",omitempty"`
 	// Selection holds those of the options on, parallel, apart, first, bake and requireApproval that are set.

@@ -11,6 +11,14 @@ type RunResult struct {
 	Migration *FailedMigration `json:"migration,omitempty"`
 	// LeftOut is set when a patch or an undo ends.
 	LeftOut *LeftOutReasons `json:"left-out,omitempty"`
+	// Closed is set if an operator has taken the try off the record after its failure or rollback.
+	Closed *Closed `json:"closed,omitempty"`
+}
+
+// Closed marks a run that was unstaged or stopped after its end.
+type Closed struct {
+	By string `json:"by"`
+	At string `json:"at"` // RFC 3339
 }
 
 // KeepsResult reports whether a run's last try has begun at protocol level 13 or later. In an earlier one the details of a

@@ -206,14 +206,21 @@ func TestUpdates_SelfUpgradeKeepsShip(t *testing.T) {
 	}
 }
 
-func TestUpdates_RunNeedsPersonWithoutCall(t *testing.T) {
+// The headline is the first line that an operator reads, so it names all that needs a person.
+func TestUpdates_HeadlineWithoutCall(t *testing.T) {
 	answers := answersOfUpdates()
 	status := mockStatus()
 	status.Calls = []model.OperatorCall{}
 	answers["hosts/status"] = status
-	for run, needed := range map[string]bool{"prod": true, "staging": false} {
-		answers["runs/"+run+"/status"].(model.Profile).Params["needs-operator"] = needed
+	runs := answers["runs"].([]model.Run)
+	for i, run := range runs {
+		runs[i].NeedsOperator = run.ID == "prod"
 	}
+	answers["info"] = struct {
+		model.Info
+		Calls []string `json:"needs_operator"`
+	}{answers["info"].(model.Info), []string{"no instance of shop is healthy"}}
 	o := newOperator(t, answers, Desk)
-	o.check(o.Await("Patching needs you: 1 run"))
+	o.check(o.Await("A service needs you. A run needs you"))
+	o.check(o.Await("Needs you: no instance of shop is healthy"))
 }

@@ -20,6 +20,7 @@ type Past struct {
 	Completed bool   `json:"completed"`
 
 	Outcome model.Outcome `json:"outcome,omitempty"`
+	Undone  bool          `json:"undone,omitempty"`   // see model.Run
 	AskedBy string        `json:"asked-by,omitempty"` // the user who requested the rollback or the stop
 	// StartedBy is unknown for a run from before protocol level 13.
 	StartedBy string           `json:"started-by,omitempty"`

@@ -131,6 +131,8 @@ func failedWork(n Node) string {
 	}
 	if !needsRepair(n) {
 		parts = append(parts, "healthy again")
+	} else if len(back) > 0 {
+		parts = append(parts, "that has not repaired it")
 	}
 	return strings.Join(parts, "; ")
 }

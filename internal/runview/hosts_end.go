@@ -185,7 +185,7 @@ func notesAfterFailure(r Run) (notes []Note) {
 			"if that is not what you want, run `theseus host allow --run " + target.Short(r.ID) + "`"})
 	}
 	if r.Past {
-		notes = append(notes, Note{Text: "this was the state at the run's end"})
+		notes = append(notes, Note{Text: "the hosts are shown as they were at the run's end"})
 	}
 	return notes
 }

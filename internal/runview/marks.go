@@ -1,6 +1,7 @@
 package runview
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +12,9 @@ import (
 
 // addEarlierFailures names the failures that a rollback or an unstage has overwritten in the rows.
 func (s *Summary) addEarlierFailures(r Run) {
+	if r.Failure != "" && len(s.Evidence) == 0 {
+		s.Evidence = append(s.Evidence, r.evidenceOfRun(r.Failure))
+	}
 	if m := r.FailedMigration; m != nil {
 		said := slices.IndexFunc(s.Evidence, func(e Evidence) bool { return strings.Contains(e.Cause, m.Error) })
 		if said < 0 {
@@ -22,17 +26,27 @@ func (s *Summary) addEarlierFailures(r Run) {
 			s.Choices = append(s.Choices, Choice{log, "show the migration's output"})
 		}
 	}
-	if r.Failure != "" && len(s.Evidence) == 0 {
-		s.Evidence = append(s.Evidence, r.evidenceOfRun(r.Failure))
-	}
 }
 
 // addMarks adds the later events that concern a run's result.
 func (s *Summary) addMarks(r Run) {
-	back := r.TakenBack
-	if back == nil {
-		return
+	if closed := r.Closed; closed != nil {
+		verb := "unstaged"
+		if r.Hosts != nil || r.Restart {
+			verb = "stopped"
+		}
+		s.Marks = append(s.Marks, verb+" at "+moment(closed.At)+", by "+closed.By)
 	}
-	s.Marks = append(s.Marks, "taken back on "+list(back.Hosts)+" at "+moment(back.At)+", by "+back.By+
-		" in the run "+target.Short(back.Run))
+	if back := r.TakenBack; back != nil {
+		s.Marks = append(s.Marks, "taken back on "+list(back.Hosts)+" at "+moment(back.At)+", by "+back.By+
+			" in the run "+target.Short(back.Run))
+	}
+}
+
+// addEarlierTries keeps the end of a repeated run from reading like its whole story.
+func (s *Summary) addEarlierTries(r Run) {
+	if r.Runs > 1 && r.Ended() {
+		text := fmt.Sprintf("this was start %d of the run; `theseus system upgrade history` lists each start", r.Runs)
+		s.Notes = append(s.Notes, Note{Text: text})
+	}
 }

@@ -45,6 +45,7 @@ type Run struct {
 	Failure         string                 `json:"failure,omitzero"`  // that has preceded the rollback
 	FailedMigration *model.FailedMigration `json:"failed-migration,omitzero"`
 	TakenBack       *model.TakenBack       `json:"taken-back,omitzero"`
+	Closed          *model.Closed          `json:"closed,omitzero"`
 
 	WorkingNode   string      `json:"working-node,omitzero"` // the API address of a member with a turn
 	WorkingState  string      `json:"working-state,omitzero"`

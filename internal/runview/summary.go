@@ -56,6 +56,7 @@ func Summarize(r Run) Summary {
 	s.Evidence = append(s.Evidence, failures(r)...)
 	s.addEarlierFailures(r)
 	s.addMarks(r)
+	s.addEarlierTries(r)
 	for _, n := range r.Nodes {
 		s.addHost(n, resultOf(r, n))
 		for _, note := range notesOf(r, n) {

@@ -103,9 +103,42 @@ func settleOffline(e entry, u *model.Upgrade) error {
 
 func dropOfflineOwed(e entry, u *model.Upgrade) error {
 	return dropOwed(e, func(o model.OwedMigration) bool {
-		inOutage := func(in model.OutageInstance) bool { return in.Service == o.Service && in.Cluster == o.Cluster }
-		return o.Phase == model.Offline && u.Outage != nil && slices.ContainsFunc(u.Outage.Instances, inOutage)
+		return o.Phase == model.Offline && u.Outage != nil && concerns(u.Outage, o)
 	})
+}
+
+// concerns reports whether an owed migration is about data that an outage covers.
+func concerns(o *model.Outage, owed model.OwedMigration) bool {
+	return slices.ContainsFunc(o.Instances, func(in model.OutageInstance) bool {
+		return in.Service == owed.Service && in.Cluster == owed.Cluster
+	})
+}
+
+// noteOwed is called before an outage stops its service. Unless it keeps an earlier backup, it notes what the new one lacks.
+func noteOwed(o *model.Outage, d model.ServiceData) {
+	keepsBackup := o.Converted() && !o.Outdated
+	if !o.Observed || keepsBackup {
+		return
+	}
+	o.Owed = nil
+	for _, owed := range d.Owed {
+		if owed.Phase != model.Offline && concerns(o, owed) {
+			o.Owed = append(o.Owed, owed)
+		}
+	}
+}
+
+// returnOwed is called when the way back has ended. The data is then as before the outage, and so are its debts.
+func returnOwed(e entry, u *model.Upgrade) error {
+	if err := dropOfflineOwed(e, u); err != nil {
+		return err
+	}
+	for _, owed := range u.Outage.Owed {
+		if err := putOwed(e, owed); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func moveOutage(e entry, c OutageMove) error {
@@ -130,6 +163,9 @@ func moveOutage(e entry, c OutageMove) error {
 		if c.To == model.OutageHolding && !mayTakeTurn(e, u) {
 			return ErrConflict
 		}
+		if c.To == model.OutageHolding {
+			noteOwed(o, d)
+		}
 		outage.Enter(u, estate.Members, c.To, e.at)
 		u.Pass, u.Wait = "", model.Wait{}
 		if begins {
@@ -149,7 +185,7 @@ func moveOutage(e entry, c OutageMove) error {
 		case c.To == model.OutageUpgraded:
 			return settleOffline(e, u)
 		case c.To == model.OutageReturned:
-			return dropOfflineOwed(e, u)
+			return returnOwed(e, u)
 		}
 		return nil
 	})

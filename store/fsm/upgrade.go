@@ -14,6 +14,7 @@ import (
 type UpgradeRef struct {
 	ID   string `json:"id"`
 	Note string `json:"note"`
+	By   string `json:"by,omitempty" level:"13"` // set if an operator clears it
 }
 
 // UpgradeStart starts a staged upgrade, or retries a failed one.
@@ -324,6 +325,8 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 	}
 	if u.Stop {
 		u.Final, u.Ended = "stopped", e.at
+	} else if c.By != "" && u.KeepsResult() {
+		changeResult(&u, func(r *model.RunResult) { r.Closed = &model.Closed{By: c.By, At: e.at} })
 	}
 	return addToHistory(e, u)
 }

@@ -55,8 +55,11 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (out
 			return outcome, err
 		}
 	}
-	err = s.propose(ctx, fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Title() + " deleted by " + by})
-	if err != nil {
+	c := fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Title() + " deleted by " + by}
+	if up.KeepsResult() {
+		c.By = by
+	}
+	if err := s.propose(ctx, fsm.OpUpgradeClear, c); err != nil {
 		return outcome, explainConflict(err, "deleted")
 	}
 	return outcome, s.Deleted(ctx)

@@ -101,7 +101,8 @@ func FiguresOf(p ledger.Picture) Figures {
 		f.Members = append(f.Members, one)
 	}
 	for _, up := range p.Runs() {
-		f.Runs = append(f.Runs, RunFigures{Run: recordedRun(p.For(up)), Stuck: NeedsPerson(p.For(up)), Unapproved: OnlyLacksApproval(p.For(up))})
+		run := recordedRun(p.For(up))
+		f.Runs = append(f.Runs, RunFigures{Run: run, Stuck: run.NeedsOperator, Unapproved: OnlyLacksApproval(p.For(up))})
 	}
 	if up := p.Upgrade; up != nil {
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)

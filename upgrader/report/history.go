@@ -104,11 +104,13 @@ func historyItem(v *fsm.View, id string, calls []model.OperatorCall) (PastUpgrad
 	if err != nil {
 		return PastUpgrade{}, err
 	}
-	p := ledger.Picture{Former: ledger.ByID(members), Calls: calls}
-	if p.Past, err = v.History(); err != nil {
+	p, err := ledger.Read(v)
+	if err != nil {
 		return PastUpgrade{}, err
 	}
-	if p.LeftDown, err = v.LeftDown(); err != nil {
+	p.Former = ledger.ByID(members)
+	p.Calls = calls
+	if p.Past, err = v.History(); err != nil {
 		return PastUpgrade{}, err
 	}
 	if p.LeftOut, err = ledger.ReadLeftOut(v, &u); err != nil {
@@ -163,7 +165,7 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 	return Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
-		Outcome: pastOutcome(u), AskedBy: askedBy(&u), StartedBy: u.StartedBy, OrderedBy: orderers(&u),
+		Outcome: pastOutcome(u), Undone: wasUndone(&u), AskedBy: askedBy(&u), StartedBy: u.StartedBy, OrderedBy: orderers(&u),
 		Restart: u.Archive.Restart, Hosts: u.Archive.Hosts, FromLabel: from, ToLabel: to}
 }
 
@@ -172,6 +174,9 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 func pastFinal(u model.Upgrade, now map[string]model.Member) string {
 	final := finalOf(&u, now)
 	failure := failureBeforeRollback(&u)
+	if m := failedMigration(&u); m != nil && u.Asked != "" && failure == "" {
+		return final + "; the migration " + m.Name + " had failed: " + m.Error
+	}
 	switch {
 	case outcomeOf(&u) != model.OutcomeRolledBack, u.Asked == "" && failure != "":
 		return final

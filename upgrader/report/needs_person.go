@@ -92,6 +92,14 @@ func leftData(p ledger.Picture) bool {
 	})
 }
 
+// leftOwed reports whether a migration of a past run's package is unfinished, and waits for an operator.
+func leftOwed(p ledger.Picture, up *model.Upgrade) bool {
+	return slices.ContainsFunc(p.ServiceData.Owed, func(o model.OwedMigration) bool {
+		build := up.Archive.Build(o.Service)
+		return build != nil && build.Image == o.Image && owedRemedy(p, o) != ""
+	})
+}
+
 // leftServiceDown reports whether a service is unhealthy after a failed turn of the ended run in p, or healthy on no host.
 func leftServiceDown(p ledger.Picture) bool {
 	up := p.Upgrade

@@ -73,8 +73,8 @@ func finalNow(up *model.Upgrade, members map[string]model.Member) string {
 	return finalOf(&now, members)
 }
 
-func failuresOf(up *model.Upgrade) []model.Failure {
-	return cmp.Or(up.Result, &model.RunResult{}).Failures
+func resultOf(up *model.Upgrade) *model.RunResult {
+	return cmp.Or(up.Result, &model.RunResult{})
 }
 
 // failureBeforeRollback returns the failure that has preceded a run's rollback, or "".

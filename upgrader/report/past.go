@@ -15,8 +15,8 @@ func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
 	return ProfileOf(PastView(p, up), []Action{})
 }
 
-// PastView is like View for a run of the history. Of the present it takes only the members' names, the calls, and the undos
-// among p.Past.
+// PastView is like View for a run of the history. Of the present it takes only the members' names, what calls a person, and
+// the undos among p.Past.
 func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
 	then := ledger.Picture{Former: namesOnly(p.Shown()), LeftOut: p.LeftOut}
 	then.Members = then.Former
@@ -32,7 +32,7 @@ func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
 	r.AskedBy = askedBy(&up)
 	r.FinalState = pastFinal(up, then.Former)
 	r.Issues = []string{}
-	r.NeedsOperator = isCalled(p, &up)
+	r.NeedsOperator = isCalled(p, &up) || leftOwed(p, &up)
 	r.TakenBack = takenBack(p, &up)
 	if up.Back != model.BackDone {
 		r.Causes = haltCauses(up.Outage)

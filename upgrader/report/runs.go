@@ -51,9 +51,14 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 		}
 	}
 	natural.Sort(r.Hosts)
-	broken := func(row model.Progress) bool { return row.Step == model.StepFailed && !kind.Of(up).Recovered(row) }
-	r.Undone = up.Phase == model.PhaseFailed && dispatch.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, broken)
+	r.Undone = wasUndone(up)
 	return r
+}
+
+// wasUndone reports whether a run has failed, and each failed turn was taken back.
+func wasUndone(up *model.Upgrade) bool {
+	broken := func(row model.Progress) bool { return row.Step == model.StepFailed && !kind.Of(up).Recovered(row) }
+	return up.Phase == model.PhaseFailed && dispatch.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, broken)
 }
 
 func selectionOf(o model.Options) map[string]string {
@@ -72,6 +77,7 @@ func recordedRun(p ledger.Picture) model.Run {
 	r := runOf(up, p.Shown())
 	r.Status = up.Status()
 	r.Open = !up.Completed
+	r.NeedsOperator = NeedsPerson(p)
 	r.Outcome = outcomeOf(up)
 	r.State = runState(p, w)
 	r.Detail = cmp.Or(w.Why, "waits for "+w.What)
@@ -113,7 +119,7 @@ func detail(p ledger.Picture, r model.Run, final string) string {
 		return legacy.CauseIn(up, final)
 	}
 	view := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
-		Past: !r.Open, StartedBy: up.StartedBy, Failures: failuresOf(up)}
+		Past: !r.Open, StartedBy: up.StartedBy, Failures: resultOf(up).Failures}
 	for _, row := range up.Members {
 		name := cmp.Or(p.Shown()[row.ID].Name, row.ID)
 		view.Nodes = append(view.Nodes, runview.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,

@@ -99,7 +99,8 @@ func addResult(r *runview.Run, p ledger.Picture) {
 		r.DataAfterRollback = dataAfterRollback(up)
 	}
 	r.BriefLines = transcript.BriefLines(up)
-	r.Failures = failuresOf(up)
+	r.Failures = resultOf(up).Failures
+	r.Closed = resultOf(up).Closed
 	r.Failure = failureBeforeRollback(up)
 	r.FailedMigration = failedMigration(up)
 }

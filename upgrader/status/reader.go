@@ -118,6 +118,9 @@ func (r *Reader) Runs(withHistory bool) ([]model.Run, error) {
 		return nil, err
 	}
 	p.NoLeader = r.Cluster.NoLeader()
+	if p, err = report.WithAlarms(p, r.Records, r.Calls, p.Runs()...); err != nil {
+		return nil, err
+	}
 	var past []model.Upgrade
 	if withHistory {
 		if past, err = r.past(); err != nil {

@@ -67,6 +67,7 @@ func continueFrom(o, before *model.Outage, members map[string]model.Member) {
 	o.Begun, o.Found = slices.Clone(before.Begun), slices.Clone(before.Found)
 	o.Served = before.Converted() && MayHaveServed(before, members)
 	o.Started, o.Copies = before.Started, before.Copies
+	o.Owed = before.Owed
 	o.Unknown, o.Outdated = before.Unknown, before.Outdated
 	o.Instances = present(before.Instances, members)
 	followClusters(o, members)

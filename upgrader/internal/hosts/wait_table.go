@@ -65,7 +65,7 @@ func waitTable() []waitRow {
 		{cause: "given-up", after: onceIll, text: failed, command: undo},
 		{cause: "first-lost", after: onceIll, text: failed + "; start that host", command: list, choices: remove},
 		{cause: "unrepaired", after: onceIll, command: "theseus run stop ID",
-			text: failed + "; patching goes on once HOST is repaired, or without it once that run is stopped"},
+			text: failed + "; repair HOST, then resume that run; or stop it for good, and patching goes on without HOST"},
 		{cause: "left-down", find: leftDown, after: atOnce, command: "theseus service show NAME",
 			text: "NAMES has not been healthy on HOST since the run ID failed there: repair it", choices: or("to see that failure", show)},
 		{cause: model.WaitNetwork, find: heldRuns, after: afterMinute, text: "WHY; repair that", command: show,

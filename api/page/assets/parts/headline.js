@@ -16,7 +16,7 @@ export function Headline({ seen, members, session, calls = 0, called }) {
   const over = upgrade?.completed && upgrade.status === "finished";
   const rests = !upgrade || (over && !upgrade["needs-operator"]);
   const summary = !rests && summaryOf(upgrade);
-  const { title, more } = summary ? { title: summary.headline } : rests ? atRest(members) : atWork(upgrade, members);
+  const { title, more } = summary ? { title: summary.headline } : rests ? atRest(members, seen.info) : atWork(upgrade, members);
   const rest = { ...summary };
   if (called) delete rest.next;
   return html`<header class="headline">
@@ -43,7 +43,7 @@ function atWork(upgrade, members) {
 
 const isThrough = (member) => ["done", "skipped"].includes(member.step);
 
-function atRest(members) {
+function atRest(members, info) {
   const silent = members.filter((member) => member.offline).map((member) => member.name);
   const versions = [...new Set(members.map((member) => member.version))];
   const { voters, up, needed } = quorumOf(members);
@@ -51,6 +51,7 @@ function atRest(members) {
   const safety = left < 0 ? "no quorum: nothing can be written" : left === 0 ? `writing needs every member${up < voters ? " that is up" : ""}` : `the cluster works with ${left === 1 ? "one member" : `${left} members`} down`;
   const more = `Quorum is ${needed} of ${voters}: ${safety}.`;
   if (silent.length) return { title: `${silent.join(", ")} ${silent.length > 1 ? "do" : "does"} not answer`, more };
+  if (info.needs_operator?.length > 0) return { title: "A service needs you", more };
   if (versions.length > 1) return { title: `Members run ${versions.join(" and ")}`, more };
   return { title: members.length === 1 ? `${members[0].name} runs ${versions[0]}` : `${all(members, "All")} run ${versions[0]}`, more };
 }

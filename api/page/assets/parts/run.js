@@ -5,7 +5,7 @@ import { confirming } from "../confirm.js";
 import { Open } from "../desk.js";
 import { Approve } from "../dialogs/approve.js";
 import { shortID } from "../hosts.js";
-import { html, useEffect } from "../html.js";
+import { html } from "../html.js";
 import { Moment, span, useClock } from "../moment.js";
 import { describeOptions } from "../options.js";
 import { useRead } from "../read.js";
@@ -19,15 +19,12 @@ import { hasEnded, Summary, summaryOf } from "./summary.js";
 export const useOpenRuns = (session, news) => useRead(session, "runs?Open=true", 3000, news);
 
 // A brief run unfolds its time line only while it is at work. call is the call about it, if the screen has one.
-// onNeed hears whether a run of hosts needs a person.
-export function Run({ run, seen, desk, brief, call, onNeed }) {
+export function Run({ run, seen, desk, brief, call }) {
   const { session } = desk;
   const news = [run.State, run.Done, run.Detail].join();
   const { data, problem } = useRead(session, `runs/${run.ID}/status`, 15000, news);
   const unfolded = run.Hosts.length <= 12 && (!brief || run.State === "working");
   const params = data?.Params;
-  const needed = Boolean(params?.hosts && params["needs-operator"]);
-  useEffect(() => void onNeed?.(needed), [needed]);
   const { on, ...options } = run.Selection ?? {};
   const title = on ? `${run.Title} on ${on}` : run.Title;
   return html`<section class="panel run" data-run=${run.ID} data-state=${run.State}>
@@ -38,7 +35,7 @@ export function Run({ run, seen, desk, brief, call, onNeed }) {
     </header>
     ${problem ? html`<p>${problem}</p>` : html`<${Standing} run=${run} params=${params} call=${call} session=${session} />`}
     ${params?.superseded && html`<p><b>Superseded in the archive:</b> ${params.superseded.join(", ")}</p>`}
-    <p class="work"><code>${shortID(run.ID)}</code> · by ${run.By}${
+    <p class="work"><code>${shortID(run.ID)}</code> · by ${run.OrderedBy}${
       describeOptions(options).map(([name, text]) => ` · ${name.toLowerCase()}: ${text}`)}
       ${run.ID === seen.upgrade?.id && html` · <a href="#/ship">Steps and transcript</a>`}</p>
     ${params && html`<details open=${unfolded}><summary>Time line</summary><${Bars} rows=${params.nodes} /></details>`}

@@ -17,14 +17,14 @@ export function summaryOf(run) {
 
 const onHosts = (hosts, text) => (hosts ? `${few(hosts, 6)}: ${text}` : text);
 
-// Summary shows all but the headline. With past, it leaves out whether a person is needed now.
+// Summary shows all but the headline. With past, it does not say that nobody is needed.
 export function Summary({ summary, session, past }) {
   const { clients, next, marks = [], choices = [], notes = [], evidence = [], "left-out": leftOut = [] } = summary;
   const commands = choices.filter(({ command }) => command);
   const rows = [
     ["Later", marks],
     ["Clients", clients && [clients]],
-    ["Needs you", !past && "needs-you" in summary && [summary["needs-you"] ? "yes" : "no"]],
+    ["Needs you", (past ? summary["needs-you"] : "needs-you" in summary) && [summary["needs-you"] ? "yes" : "no"]],
     ["Next", next && [html`<${Prose} plain text=${next} />
       <${RemedyButtons} text=${commands.map(({ command }) => `\`${command}\``).join()} session=${session} />
       ${choices.length > 0 && html`<details><summary>In a shell</summary>${choices.map(({ command, effect }) => html`

@@ -35,7 +35,7 @@ export function History({ seen, session, item }) {
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>
         <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${titleOf(past)}</button></td>
         <td><${Moment} at=${past.ended} /></td><td class="wide">${past["ordered-by"]}</td><td class="wide">${span(millis(past.took))}</td>
-        <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${stateWord(past.outcome)}${markOf(past["taken-back"])}</td></tr>`)}</tbody>
+        <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${stateWord(past.outcome)}${past.undone && past.outcome === "failed" && ", undone"}${markOf(past["taken-back"])}</td></tr>`)}</tbody>
     </table></section>`}
     ${id && html`<${Past} key=${id} id=${id} session=${session} news=${seen.news.transcript} />`}`;
 }
@@ -52,10 +52,10 @@ function Past({ id, session, news }) {
   const impacted = past.members.some((member) => member.impact);
   return html`${unread}
     <${Panel} title=${titleOf(past)}>
-      <p><b>${summary.headline}</b> <small>By ${past["ordered-by"]}.</small></p>
+      <p><b>${summary.headline}</b> <small>${past["started-by"] ? "Started by" : "By"} ${past["ordered-by"]}.</small></p>
       <${Summary} summary=${summary} session=${session} past />
       <${Replay} past=${past} lines=${forPeople(lines)} /><${Timeline} past=${past} lines=${lines} />
-      ${past.hosts?.patch && !past.hosts.undo && !past["taken-back"]?.whole && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>
+      ${mayUndo(past) && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>
     ${desk.dialog}
     ${past["point-of-no-return"]?.passed && html`<${Point} upgrade=${past} />`}
     <div class="panels">
@@ -69,6 +69,13 @@ function Past({ id, session, news }) {
         <${Transcript} lines=${forPeople(lines).filter((line) => textOf(line).includes(only))} />
       <//>
     </div>`;
+}
+
+// mayUndo reports whether a run is a patch that has left updates on a host.
+function mayUndo(past) {
+  const keepsUpdates = ({ host }) => host?.after && host.packages?.some(({ name }) => !host.undo?.reverted?.includes(name));
+  const installed = past.runs > 1 || past.members.some(keepsUpdates); // an earlier start may have installed some
+  return past.hosts?.patch && !past.hosts.undo && !past["taken-back"]?.whole && installed;
 }
 
 // Outcomes shows each member's steps, their durations, and the member's outcome.

@@ -269,16 +269,17 @@ func (o *overview) print(w io.Writer) {
 		table.Row(w, "observers", fmt.Sprintf("%d of %d answer", len(o.Members)-o.Voters-o.observersDown, len(o.Members)-o.Voters))
 	}
 	table.Row(w, "led by", cmp.Or(o.Leader, "no member"))
+	needs := o.otherNeeds()
 	if p := o.Patching; p != nil {
 		table.Said(w, "patched", p.Summary)
 		if !o.nextIsRun(*p) {
 			table.Said(w, "next", p.Next)
 		}
-		if len(p.Calls) > 0 || len(o.NeedsOperator) == 0 { // do not say "no" above a call
+		if len(p.Calls) > 0 || len(needs) == 0 { // do not say "no" above a call
 			runs.WriteNeeded(w, *p)
 		}
 	}
-	table.Said(w, "needs you", o.NeedsOperator...)
+	table.Said(w, "needs you", needs...)
 	o.printRuns(w)
 	table.Said(w, "staging", o.Staging)
 	if r := o.Restart; r != nil {
@@ -297,6 +298,22 @@ func (o *overview) print(w io.Writer) {
 	table.Said(w, "issue", issues...)
 	table.Row(w, "")
 	o.printMembers(w)
+}
+
+// otherNeeds returns what needs a person besides the calls of patching.
+func (o *overview) otherNeeds() []string {
+	needs := slices.Clone(o.NeedsOperator)
+	for _, r := range o.Runs {
+		if r.NeedsOperator && !o.isCalled(r.ID) {
+			needs = append(needs, fmt.Sprintf("%s (%s): see `theseus run show %s`", r.Title, r.State, target.Short(r.ID)))
+		}
+	}
+	return needs
+}
+
+// isCalled reports whether a call of patching is about a run.
+func (o *overview) isCalled(run string) bool {
+	return o.Patching != nil && slices.ContainsFunc(o.Patching.Calls, func(call model.OperatorCall) bool { return call.Run == run })
 }
 
 // hostsAtWork names the hosts that install or reboot in their turns.
@@ -337,7 +354,7 @@ func (o *overview) printSummary(w io.Writer) {
 	if o.eventful { // otherwise it repeats the row above
 		table.Said(w, " ", s.Headline)
 	}
-	if o.Patching != nil && slices.ContainsFunc(o.Patching.Calls, func(call model.OperatorCall) bool { return call.Run == o.run.ID }) {
+	if o.isCalled(o.run.ID) {
 		return
 	}
 	table.Said(w, " ", s.Next)

@@ -213,9 +213,9 @@ type transcriptPrinter struct {
 const stuckAfter = 5 * time.Second
 
 // reportObstacle prints a lasting obstacle once, since the transcript has no line for it.
-func (s *transcriptPrinter) reportObstacle(u client.Upgrade) {
+func (s *transcriptPrinter) reportObstacle(u client.Upgrade, r runview.Run) {
 	before := s.stuck
-	if s.stuck = blockedBy(u); s.stuck == "" {
+	if s.stuck = cmp.Or(blockedBy(u), soakAtPoint(r)); s.stuck == "" {
 		s.lastObstacle = ""
 		return
 	}
@@ -226,6 +226,15 @@ func (s *transcriptPrinter) reportObstacle(u client.Upgrade) {
 		s.lastObstacle = s.stuck
 		fmt.Fprintln(s.status, table.Printable("waiting: "+s.stuck))
 	}
+}
+
+// soakAtPoint describes the soak before a point of no return, during which the transcript is silent, or returns "".
+func soakAtPoint(r runview.Run) string {
+	w := r.WaitingFor
+	if r.Point == nil || !r.Point.Next || w == nil || w.Until == "" || w.Timeout {
+		return ""
+	}
+	return "it soaks until " + table.Seconds(w.Until) + ", before its point of no return; `theseus system upgrade complete` goes on now"
 }
 
 func blockedBy(u client.Upgrade) string {
@@ -268,7 +277,7 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 		s.noted = true
 		fmt.Fprintln(s.status, table.Printable("note: "+now.Note))
 	}
-	s.reportObstacle(u)
+	s.reportObstacle(u, r)
 	if hasMigrationProgress(u.Migration) {
 		if line := s.data.line(*u.Migration); line != "" {
 			fmt.Fprintln(s.status, table.Printable(line))

@@ -21,7 +21,7 @@ import (
 
 // HistoryCommand returns `theseus system upgrade history`.
 func HistoryCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("history [ID]", "List past upgrades, or show one in full", 0, 1, func(c *cobra.Command, args []string) error {
+	return cli.Leaf("history [ID]", "List past upgrades, patches and other runs, or show one in full", 0, 1, func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return a.Read(c, table.Of(historyTable), "system/upgrade/history")
 		}
@@ -54,6 +54,7 @@ type HistoryEntry struct {
 	runview.Past
 	Runs       int
 	Transcript []string
+	Summary    runview.Summary
 	// FailedMigration is nil unless one had failed.
 	FailedMigration *model.FailedMigration `json:"failed-migration"`
 	Members         []struct {
@@ -68,7 +69,11 @@ type HistoryEntry struct {
 
 // outcomeText returns the outcome, or an older server's status.
 func outcomeText(p runview.Past) string {
-	return cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status) + markText(p.TakenBack)
+	text := cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status)
+	if p.Undone && p.Outcome == model.OutcomeFailed {
+		text += ", undone"
+	}
+	return text + markText(p.TakenBack)
 }
 
 // markText follows the outcome of a patch. back may be nil.
@@ -119,6 +124,7 @@ func pastTable(w io.Writer, p HistoryEntry) {
 	table.Row(w, "completed", table.Yes(p.Completed))
 	table.Row(w, "staged by", p.By)
 	table.Optional(w, "started by", p.StartedBy)
+	table.Said(w, "later", p.Summary.Marks...)
 	table.Row(w, "started", table.Seconds(p.Started))
 	table.Row(w, "ended", table.Seconds(p.Ended))
 	table.Row(w, "took", p.Took)
