@@ -95,11 +95,16 @@ func (j *needsJudge) checkRecorded(reader *status.Reader) (needed bool, err erro
 	if err != nil {
 		return false, err
 	}
+	list, err := reader.Runs(false)
+	if err != nil {
+		return false, err
+	}
 	for i, up := range j.w.Runs() {
 		said, err := j.ask(reader, up)
 		if err != nil {
 			return false, err
 		}
+		said["headline"] = slices.ContainsFunc(list, func(r model.Run) bool { return r.ID == up.ID && r.NeedsOperator })
 		said["run_needs_operator"] = figures.Runs[i].Stuck
 		if up == j.w.Upgrade {
 			said["upgrade_needs_operator"] = figures.Upgrade.Stuck
@@ -166,15 +171,14 @@ func answersOf(profile model.Profile) (answers, error) {
 
 func (j *needsJudge) compare(up *model.Upgrade, said answers) error {
 	if up.Archive.Hosts != nil {
-		// The headline of the view Updates counts the calls, which may be about other things, and else the open runs.
+		// The headline of the view Updates counts the calls, which may be about other things, and the open runs.
 		calls, err := j.calls(time.Now())
 		if err != nil {
 			return err
 		}
 		named := slices.ContainsFunc(calls, func(call model.OperatorCall) bool { return call.Run == up.ID })
 		if named || len(calls) == 0 {
-			open := !up.Completed && slices.Contains(j.w.Runs(), up)
-			counted := open && said["param"]
+			counted := !up.Completed && said["headline"]
 			said["headline of Updates"] = named || counted
 		}
 	}
