@@ -89,7 +89,10 @@ func (e *Examiner) check(ctx context.Context, up *model.Upgrade, agreed bool) fs
 	} else if e.untouched(up) {
 		e.Trials.Advance(up.ID, t)
 	}
-	note := fmt.Sprintf("%s: passed its trial run, %s", e.Self.Name, t.Scope())
+	note := e.Self.Name + ": passed its trial run"
+	if t.Note != "" {
+		note += " (" + t.Note + ")"
+	}
 	if len(t.Findings) > 0 {
 		note = fmt.Sprintf("%s: failed its trial run, %s", e.Self.Name, model.Counted(len(t.Findings), "finding"))
 	}

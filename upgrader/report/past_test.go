@@ -23,6 +23,10 @@ func TestPastView_SaysWhatHappened(t *testing.T) {
 		"after a failed migration": {func(up *model.Upgrade) {
 			up.Result = &model.RunResult{Migration: &model.FailedMigration{Name: "fill", Job: "j", Error: "no such table"}}
 		}, "Cause: the migration fill failed: no such table", "has failed."},
+		"after a failed undo": {func(up *model.Upgrade) {
+			up.Result = &model.RunResult{Cause: "fill has failed: disk full; then its undo failed",
+				Migration: &model.FailedMigration{Name: "fill", Job: "j", Error: "its undo failed"}}
+		}, "Cause: fill has failed: disk full; then its undo failed", "Cause: the migration"},
 		"after a failure": {func(up *model.Upgrade) { up.Result = &model.RunResult{Cause: "n2 died"} }, "Cause: n2 died", "has failed."},
 		"after an offline migration": {func(up *model.Upgrade) {
 			halted(up, model.Outage{Stage: model.OutageTrying, Begun: []model.Conversion{{}}})

@@ -121,7 +121,8 @@ func TestHistory_RepeatedPatch(t *testing.T) {
 
 	first, second := p.past("p"), p.past("p-2")
 	wantText(t, first.Summary, "The patch failed on n1.", "Cause: db has failed")
-	wantText(t, second.Summary, "Patched 2 hosts: 3 updates installed.", "n1: done: 3 updates installed")
+	wantText(t, second.Summary, "Patched 2 hosts: 3 updates installed.", "n1: done: 3 updates installed",
+		"this was start 2 of the run")
 	if second.OrderedBy != "bob (staged by eve)" {
 		t.Errorf("ordered by %s", second.OrderedBy)
 	}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -12,11 +13,22 @@ import (
 	"github.com/theseusd/theseus/client"
 )
 
+// withRaw adds the profile from which the client would have read a run.
+func withRaw(t *testing.T, u client.Upgrade) client.Upgrade {
+	raw, err := json.Marshal(struct{ Params client.Upgrade }{u})
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.Raw = raw
+	return u
+}
+
 // Without a terminal, follow must print what blocks the upgrade, because the transcript has no line for it.
 func TestFollow_PrintsBlockerOnce(t *testing.T) {
 	var got strings.Builder
 	s := &transcriptPrinter{lines: io.Discard, status: &got}
 	u := client.Upgrade{Status: "working", WaitingFor: &client.WaitingFor{What: "the next member", Why: "n3 does not answer: start it"}}
+	u = withRaw(t, u)
 	s.see(u)
 	if got.Len() > 0 {
 		t.Errorf("printed too early: %q", got.String())
