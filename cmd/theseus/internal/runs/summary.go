@@ -35,6 +35,9 @@ func screenOf(r runview.Run, calls ...model.OperatorCall) screen {
 			s.otherCall = true
 		}
 	}
+	if r.Past && s.NeedsYou && s.Next == "" { // a past result has no steps, since they change
+		s.Next = "`theseus status` says what this run has left to do."
+	}
 	return s
 }
 
