@@ -20,7 +20,7 @@ type backupScheduleRoutes struct {
 
 func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error) {
 	status, err := fsm.Find(a.records, backupschedule.Status, time.Now())
-	return http.StatusOK, withState[model.BackupScheduleStatus]{status, fsm.BackupScheduleState(status.BackupSchedule)}, err
+	return http.StatusOK, shownBackupSchedule{status, fsm.BackupScheduleState(status.BackupSchedule).String()}, err
 }
 
 func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, error) {

@@ -1,9 +1,6 @@
 package api
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
@@ -49,26 +46,35 @@ func (g *gate) compare(r *http.Request, shown confirm.State) error {
 	return err
 }
 
-// withState is a record that a form can change. Its JSON has the record's fields, and the state as the field confirm.
-type withState[T any] struct {
-	record T
-	state  confirm.State
+// These types add the state to a record that a form can change.
+
+type shownBlackout struct {
+	model.BlackoutStatus
+	Confirm string `json:"confirm"`
 }
 
-func (s withState[T]) MarshalJSON() ([]byte, error) {
-	fields, err := json.Marshal(s.record)
-	if err != nil {
-		return nil, err
-	}
-	state, err := json.Marshal(s.state.String())
-	return fmt.Appendf(bytes.TrimSuffix(fields, []byte("}")), `,"confirm":%s}`, state), err
-}
-
-// withStates adds the states to a list of records.
-func withStates[T any](all []T, stateOf func(T) confirm.State) []withState[T] {
-	shown := []withState[T]{}
-	for _, record := range all {
-		shown = append(shown, withState[T]{record, stateOf(record)})
+func showBlackouts(all []model.BlackoutStatus) []shownBlackout {
+	shown := []shownBlackout{}
+	for _, b := range all {
+		shown = append(shown, shownBlackout{b, fsm.BlackoutState(b.Blackout).String()})
 	}
 	return shown
+}
+
+type shownSchedule struct {
+	model.PatchScheduleStatus
+	Confirm string `json:"confirm"`
+}
+
+func showSchedules(all []model.PatchScheduleStatus) []shownSchedule {
+	shown := []shownSchedule{}
+	for _, s := range all {
+		shown = append(shown, shownSchedule{s, fsm.ScheduleState(s.PatchSchedule).String()})
+	}
+	return shown
+}
+
+type shownBackupSchedule struct {
+	model.BackupScheduleStatus
+	Confirm string `json:"confirm"`
 }

@@ -9,9 +9,7 @@ import (
 	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/internal/estate/hostreport"
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // hosts lists, patches and reboots the members' hosts. Hosts are named by their members' names or IDs.
@@ -219,8 +217,7 @@ func (a *hostRoutes) exit(_ http.Header, r *http.Request) (int, any, error) {
 
 func (a *hostRoutes) schedules(http.Header, *http.Request) (int, any, error) {
 	all, err := a.estate.Schedules()
-	state := func(s model.PatchScheduleStatus) confirm.State { return fsm.ScheduleState(s.PatchSchedule) }
-	return http.StatusOK, withStates(all, state), err
+	return http.StatusOK, showSchedules(all), err
 }
 
 func (a *hostRoutes) schedule(_ http.Header, r *http.Request) (int, any, error) {

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // steering keeps the blackouts, the sources of alerts and the approvals.
@@ -69,8 +67,7 @@ func readNamed[T any](r *http.Request, body *T, name *string) error {
 
 func (s *steeringRoutes) blackouts(http.Header, *http.Request) (int, any, error) {
 	all, err := s.Blackouts(time.Now())
-	state := func(b model.BlackoutStatus) confirm.State { return fsm.BlackoutState(b.Blackout) }
-	return http.StatusOK, withStates(all, state), err
+	return http.StatusOK, showBlackouts(all), err
 }
 
 func (s *steeringRoutes) setBlackout(_ http.Header, r *http.Request) (int, any, error) {
