@@ -29,7 +29,9 @@ type suspect struct {
 	fault     model.Fault
 }
 
-func (d suspect) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why+d.fault.Quoted()) }
+func (d suspect) String() string {
+	return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why+d.fault.Quoted())
+}
 
 // suspects probes the instances that must be healthy now, and returns those that are not.
 func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []suspect) {

@@ -267,7 +267,7 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 	}
 	now := ViewOf(u).Live()
 	if s.screen != nil {
-		s.screen.See(u, now.Wording, fresh, facts(u, now, r.FailedTurns()))
+		s.screen.See(u, now.Wording, fresh, facts(u, r, now))
 		return
 	}
 	for _, line := range fresh {
@@ -286,7 +286,7 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 }
 
 // facts returns the lines that the live screen shows besides members and transcript.
-func facts(u client.Upgrade, now Live, failed []runview.Evidence) (all []live.Fact) {
+func facts(u client.Upgrade, r runview.Run, now Live) (all []live.Fact) {
 	add := func(name, text string) {
 		if text != "" {
 			all = append(all, live.Fact{Name: name, Text: text, Bad: name == "blocked by" || name == "cause"})
@@ -295,7 +295,7 @@ func facts(u client.Upgrade, now Live, failed []runview.Evidence) (all []live.Fa
 	add("note", now.Note)
 	add("blocked by", blockedBy(u))
 	var causes []string
-	for _, e := range failed {
+	for _, e := range r.FailedTurns() {
 		causes = append(causes, e.String())
 	}
 	add("cause", strings.Join(causes, "; "))
@@ -305,8 +305,8 @@ func facts(u client.Upgrade, now Live, failed []runview.Evidence) (all []live.Fa
 	if hasMigrationProgress(u.Migration) {
 		add("data", dataText(*u.Migration))
 	}
-	if w := u.WaitingFor; w != nil {
-		add("waits for", awaited(u))
+	if w := r.WaitingFor; w != nil {
+		add("waits for", w.Awaited())
 		if w.Until != "" {
 			all = append(all, live.Fact{Name: "until", Until: w.Until, Text: "then " + w.Then})
 		}

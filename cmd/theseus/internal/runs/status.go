@@ -77,15 +77,6 @@ func NamesAt(u client.Upgrade, steps ...model.Step) string {
 	return strings.Join(names, ", ")
 }
 
-// awaited returns what a waiting run waits for, without the obstacle.
-func awaited(u client.Upgrade) string {
-	r, err := runview.Decode(u.Raw)
-	if err != nil || r.WaitingFor == nil {
-		return u.WaitingFor.What
-	}
-	return r.WaitingFor.Awaited()
-}
-
 // Outcome describes an upgrade's outcome and the user who requested it.
 func Outcome(o model.Outcome, by string) string {
 	text := strings.ReplaceAll(string(o), "-", " ")
