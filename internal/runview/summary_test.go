@@ -136,7 +136,7 @@ func TestSummarize_AfterTheEnd(t *testing.T) {
 	down.NeedsOperator = true
 	for want, r := range map[string]Run{
 		"this undo has withheld 2 versions from later patches": undo,
-		"the hosts are shown as they were at the run's end":                  past,
+		"the hosts are shown as they were at the run's end":    past,
 		"Next: Undo the patch; or repair n2":                   undoable,
 		"Needs you: yes\nNext: Check a now":                    down,
 	} {
