@@ -16,7 +16,7 @@
 # make mutants      [ONLY=regexp of paths] [SURVIVORS=1] [WORKERS=n]: changes one operator at a time, and checks that a test fails
 # make bench        benchmarks, each beside a baseline from the same run
 # make bench-scale  how costs grow with the number of members, and a patch of 24 hosts beside playbooks
-# make lint         gofmt, vet, staticcheck, and apidiff against the oldest and the newest release
+# make lint         gofmt, vet, staticcheck, and apidiff against the newest release
 # make lint-workflows  actionlint on .github/workflows; without actionlint, micromamba gets it from conda-forge
 # make vulncheck       [VULNDB=url]: govulncheck on both programs; no other target runs it
 # make patch-machine   DISPOSABLE=1 [IMAGE=name]: as root, Theseus installs the real updates of this machine, or of a container of podman

@@ -1,7 +1,7 @@
 # The unit tests and the end-to-end tests, in groups.
 
 .PHONY: test test-rest test-all unit e2e quick unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes
-.PHONY: thorough-sweeps e2e-stories e2e-tests race thorough thorough-api thorough-simulations thorough-trees thorough-power
+.PHONY: thorough-sweeps e2e-stories e2e-tests race thorough thorough-simulations thorough-trees thorough-power
 .PHONY: thorough-managers thorough-e2e
 
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
@@ -120,10 +120,7 @@ race:
 # Not part of test-all: all end-to-end tests at full size, simulated rollouts of up to a thousand
 # members, and power cuts, which need /dev/fuse.
 thorough:
-	@$(run-groups) lint-workflows,thorough-api,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-managers,thorough-e2e
-
-thorough-api:
-	$(GO) run ./e2e/released/apicheck -all $(APIDIFF)
+	@$(run-groups) lint-workflows,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-managers,thorough-e2e
 
 thorough-simulations:
 	$(GO) test $(limit) -timeout=2h -tags thorough -run 'TestStress_(LargeCluster|RollbackAtManySizes)|_ThousandHosts' \

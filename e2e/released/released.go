@@ -1,15 +1,11 @@
-// Package released lists the released commits. The compatibility tests and the API
-// check run once for each of them; CONTRIBUTING.md says how to add one.
+// Package released lists the released commits. The compatibility tests
+// run once for each of them; CONTRIBUTING.md says how to add one.
 package released
 
-// Release is a commit whose programs and stored data every later build must support.
+// Release is a commit whose stored data every later build must open.
 type Release struct {
 	Commit string // the full hash
 	Level  int    // its protocol level
-
-	// GoPackages are the release's public packages, relative to the module.
-	// Nil means every package outside cmd, e2e and internal.
-	GoPackages []string
 }
 
 // Name is the short hash. Fixtures and subtests are named by it.
@@ -17,7 +13,7 @@ func (r Release) Name() string { return r.Commit[:7] }
 
 // All lists the releases, oldest first.
 var All = []Release{
-	{Commit: "87bf390170d9a089dc11f81fd830da581e998673", Level: 3, GoPackages: []string{"client", "model", "store/backup"}},
+	{Commit: "87bf390170d9a089dc11f81fd830da581e998673", Level: 3},
 	{Commit: "f74bd0053afd91cb9cd4d3ad86020b9843946d56", Level: 6},
 	{Commit: "c29b97f2755298d978c563d949176bbb500e2531", Level: 7},
 	{Commit: "94553c6ac78e4491b763eb9d7b962c55008bd986", Level: 8},
@@ -27,5 +23,8 @@ var All = []Release{
 	{Commit: "bd57ee1078154e2a8f1ff38751180c7381d222ae", Level: 12},
 }
 
+// Newest returns the release whose documented interfaces this build must keep. It has kept those of the earlier ones.
+func Newest() Release { return All[len(All)-1] }
+
 // OldestAndNewest returns the releases that `make test-all` compiles. `make thorough` compiles all.
-func OldestAndNewest() []Release { return []Release{All[0], All[len(All)-1]} }
+func OldestAndNewest() []Release { return []Release{All[0], Newest()} }

@@ -1,14 +1,13 @@
-// Command apicheck runs apidiff between the oldest and the newest release, or all of them, and
-// the module in the current directory. It fails if a promised Go name was removed or changed.
+// Command apicheck runs apidiff between the newest release and the module in the current directory.
+// It fails if a promised Go name was removed or changed.
 //
-//	go run ./e2e/released/apicheck [-all] APIDIFF-COMMAND...
+//	go run ./e2e/released/apicheck APIDIFF-COMMAND...
 package main
 
 import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,27 +20,21 @@ import (
 
 const module = "github.com/theseusd/theseus"
 
-// limit leaves time to compile every release with an empty build cache on a busy machine.
+// limit leaves time to compile the release with an empty build cache on a busy machine.
 const limit = 45 * time.Minute
 
 func main() {
-	all := flag.Bool("all", false, "compare with every release")
-	flag.Parse()
-	if flag.NArg() == 0 {
-		fmt.Fprintln(os.Stderr, "usage: apicheck [-all] APIDIFF-COMMAND...")
+	if len(os.Args) < 2 {
+		fmt.Fprintln(os.Stderr, "usage: apicheck APIDIFF-COMMAND...")
 		os.Exit(2)
 	}
-	releases := released.OldestAndNewest()
-	if *all {
-		releases = released.All
-	}
-	if err := check(flag.Args(), releases); err != nil {
+	if err := check(os.Args[1:], released.Newest()); err != nil {
 		fmt.Fprintln(os.Stderr, "apicheck:", err)
 		os.Exit(1)
 	}
 }
 
-func check(tool apidiff, releases []released.Release) error {
+func check(tool apidiff, r released.Release) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	tmp, err := os.MkdirTemp("", "apicheck-")
@@ -53,18 +46,15 @@ func check(tool apidiff, releases []released.Release) error {
 	if _, err := tool.run(ctx, ".", "-m", "-w", current, module); err != nil {
 		return err
 	}
-	var failed []error
-	for _, r := range releases {
-		report, err := tool.compare(ctx, r, filepath.Join(tmp, r.Name()), current)
-		if err != nil {
-			return err
-		}
-		if found := breaks(r, report); len(found) > 0 {
-			failed = append(failed, fmt.Errorf("programs written for release %s would break (docs/explanation/guarantees.md):\n%s",
-				r.Name(), strings.Join(found, "\n")))
-		}
+	report, err := tool.compare(ctx, r, filepath.Join(tmp, r.Name()), current)
+	if err != nil {
+		return err
 	}
-	return errors.Join(failed...)
+	if found := breaks(report); len(found) > 0 {
+		return fmt.Errorf("programs written for release %s would break (docs/explanation/guarantees.md):\n%s",
+			r.Name(), strings.Join(found, "\n"))
+	}
+	return nil
 }
 
 // apidiff is the command line that starts golang.org/x/exp/cmd/apidiff.

@@ -4,37 +4,32 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/theseusd/theseus/e2e/released"
 )
 
 // promised are the package client, and the one that has the types in its signatures.
 var promised = []string{"client", "model"}
 
-// contradictions lists, by release name, the incompatible changes that a later release already made. They are
-// accepted, because the later release takes precedence.
-var contradictions = map[string][]string{
-	"87bf390": {
-		"./client.(*Client).Check: changed from func(context.Context, any) error to func(context.Context, RunOptions, any) error",
-		"./client.(*Client).Unstage: changed from func(context.Context) (bool, error) to func(context.Context) (" + module + "/model.Unstaged, error)",
-		"./client.Node: old is comparable, new is not",
-		"./model.Backup: old is comparable, new is not",
-		"./model.JobMigration: old is comparable, new is not",
-	},
+// retired lists the names of model that release 1.7 has deprecated. The changelog names their successors.
+var retired = []string{"Staged", "Checking", "Rolling", "Verifying", "Migrating", "Reverting", "Finished", "Failed",
+	"Waiting", "Claimed", "Draining", "Leaving", "Probation", "Done", "Skipped", "Excluded", "Broken", "Returning", "Reverted",
+	"Options.Plain", "Options.Simple"}
+
+func isRetired(change string) bool {
+	return slices.ContainsFunc(retired, func(name string) bool { return change == "./model."+name+": removed" })
 }
 
-// packageOf finds the package in a change: "./model.Staged: removed", "package MODULE/model: removed".
+// packageOf finds the package in a change: "./model.Run: removed", "package MODULE/model: removed".
 var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module) + `/)([\w/]+)[.:]`)
 
-// breaks returns the lines of an apidiff report that break compatibility with release r.
-func breaks(r released.Release, report string) (found []string) {
+// breaks returns the lines of an apidiff report that break a promise.
+func breaks(report string) (found []string) {
 	for line := range strings.Lines(report) {
 		change := strings.TrimPrefix(strings.TrimSpace(line), "- ")
 		_, what, _ := strings.Cut(change, ": ")
 		pkg := packageOf.FindStringSubmatch(change)
 		switch {
 		case pkg != nil && !slices.Contains(promised, pkg[1]):
-		case slices.Contains(contradictions[r.Name()], change), onlyMoved(what):
+		case isRetired(change), onlyMoved(what):
 		default:
 			found = append(found, change)
 		}

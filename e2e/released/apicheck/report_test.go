@@ -1,34 +1,28 @@
 package main
 
-import (
-	"testing"
+import "testing"
 
-	"github.com/theseusd/theseus/e2e/released"
-)
-
-func TestBreakingChanges_DependOnRelease(t *testing.T) {
-	some, all := released.All[0], released.All[1]
+func TestBreakingChanges(t *testing.T) {
 	for _, c := range []struct {
-		release released.Release
-		change  string
-		breaks  bool
+		change string
+		breaks bool
 	}{
-		{all, "./store/fsm.New: removed", false},
-		{all, "./client.New: removed", true},
-		{some, "./model.Staged: removed", true},
-		{some, "package " + module + "/client: removed", true},
-		{some, "package " + module + "/upgrader/jobs: removed", false},
-		{all, "./model.ProfileLimit: value changed from 1048576 to 1", true},
-		{some, "./model.Backup: old is comparable, new is not", false},
-		{all, "./model.Backup: old is comparable, new is not", true},
-		{all, "./client.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.T", false},
-		{all, "./client.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.U", true},
-		{all, "./client.F: changed from *" + module + "/a.T to *" + module + "/internal/a.T", true},
-		{all, "./client.F: changed from func(T) to func(T)", true},
-		{some, "a line in an unknown form", true},
+		{"./store/fsm.New: removed", false},
+		{"./client.New: removed", true},
+		{"./model.Staged: removed", false},
+		{"./model.PhaseStaged: removed", true},
+		{"package " + module + "/client: removed", true},
+		{"package " + module + "/upgrader/jobs: removed", false},
+		{"./model.ProfileLimit: value changed from 1048576 to 1", true},
+		{"./model.Backup: old is comparable, new is not", true},
+		{"./client.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.T", false},
+		{"./client.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.U", true},
+		{"./client.F: changed from *" + module + "/a.T to *" + module + "/internal/a.T", true},
+		{"./client.F: changed from func(T) to func(T)", true},
+		{"a line in an unknown form", true},
 	} {
-		if found := breaks(c.release, "- "+c.change+"\n"); (len(found) > 0) != c.breaks {
-			t.Errorf("%s, %s: got %q", c.release.Name(), c.change, found)
+		if found := breaks("- " + c.change + "\n"); (len(found) > 0) != c.breaks {
+			t.Errorf("%s: got %q", c.change, found)
 		}
 	}
 }

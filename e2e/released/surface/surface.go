@@ -9,21 +9,19 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/theseusd/theseus/e2e/released"
 )
 
 // Surface maps a subject, such as a route or a command, to the set of its names.
 type Surface map[string]map[string]bool
 
-// Read lists the surface of the source tree at root, with the Go packages that r promises.
+// Read lists the surface of the source tree at root.
 // It builds the programs into the directory bin.
-func Read(ctx context.Context, r released.Release, root, bin string) (Surface, error) {
+func Read(ctx context.Context, root, bin string) (Surface, error) {
 	s := Surface{}
 	if err := s.addAPI(root); err != nil {
 		return nil, fmt.Errorf("read api/openapi.yaml: %w", err)
 	}
-	if err := s.addJSONTags(r, root); err != nil {
+	if err := s.addJSONTags(root); err != nil {
 		return nil, fmt.Errorf("read the JSON tags: %w", err)
 	}
 	return s, s.addPrograms(ctx, root, bin)

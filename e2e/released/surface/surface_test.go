@@ -10,36 +10,39 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-var update = flag.Bool("update", false, "write the list of each release from its source in the git history")
+var update = flag.Bool("update", false, "write the list of the newest release from its source in the git history")
 
 const root = "../../.."
 
-// aliased are the released types that are now aliases. Their JSON names are checked under
-// the name that a later release has for them.
-var aliased = []string{"json store/backup.Record"}
+// moved gives the types that have moved since the release their present names.
+var moved = strings.NewReplacer(
+	"upgrader/report.Action:", "internal/runview.Action:",
+	"upgrader/report.HandOver:", "internal/runview.HandOver:",
+	"upgrader/report.Impact:", "internal/runview.Impact:",
+	"upgrader/report.Moment:", "internal/runview.Moment:",
+	"upgrader/report.Past:", "internal/runview.Past:",
+	"upgrader/report.PastOptions:", "internal/runview.PastOptions:",
+	"upgrader/report.PointOfNoReturn:", "internal/runview.PointOfNoReturn:",
+	"upgrader/report.StepTime:", "internal/runview.StepTime:",
+	"upgrader/report.WaitingFor:", "internal/runview.WaitingFor:",
+)
 
 func TestReleasedSurface(t *testing.T) {
-	current, err := Read(t.Context(), released.Release{}, root, t.TempDir())
+	current, err := Read(t.Context(), root, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range released.All {
-		t.Run(r.Name(), func(t *testing.T) {
-			file := "testdata/" + r.Name() + ".txt"
-			if *update {
-				freeze(t, r, file)
-			}
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatalf("%v: write it with `go test ./e2e/released/surface -update`", err)
-			}
-			missing := slices.DeleteFunc(current.Missing(Parse(string(text))), func(item string) bool {
-				return slices.Contains(aliased, item)
-			})
-			if len(missing) > 0 {
-				t.Errorf("release %s has these, and they must stay (docs/explanation/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
-			}
-		})
+	r := released.Newest()
+	file := "testdata/" + r.Name() + ".txt"
+	if *update {
+		freeze(t, r, file)
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatalf("%v: write it with `go test ./e2e/released/surface -update`", err)
+	}
+	if missing := current.Missing(Parse(moved.Replace(string(text)))); len(missing) > 0 {
+		t.Errorf("release %s has these, and they must stay (docs/explanation/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
 	}
 }
 
@@ -49,7 +52,7 @@ func freeze(t *testing.T, r released.Release, file string) {
 	if err := r.Extract(t.Context(), root, source); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Read(t.Context(), r, source, t.TempDir())
+	s, err := Read(t.Context(), source, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,28 +1,23 @@
 package surface
 
 import (
-	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
-
-	"github.com/theseusd/theseus/e2e/released"
 )
 
 // addJSONTags adds the JSON field names in the source, which apidiff does not compare. For exported types
-// that r promises to keep, the names are listed by type. Other types in api and cmd/theseus may be renamed or
+// of a package that listsTypes, the names are listed by type. Other types in api and cmd/theseus may be renamed or
 // moved, so their names are listed by directory tree.
-func (s Surface) addJSONTags(r released.Release, root string) error {
-	declared := map[string]*ast.TypeSpec{} // by the last element of the package's path, and the name
-	promised := map[*ast.TypeSpec]string{} // with the package's path, and the name
-	err := fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
+func (s Surface) addJSONTags(root string) error {
+	return fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -38,24 +33,23 @@ func (s Surface) addJSONTags(r released.Release, root string) error {
 		pkg := path.Dir(name)
 		s.addFile(pkg, file)
 		for node := range ast.Preorder(file) {
-			if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.IsExported() {
-				declared[path.Base(pkg)+"."+spec.Name.Name] = spec
-				if r.Exports(pkg) {
-					promised[spec] = pkg + "." + spec.Name.Name
-				}
+			spec, isType := node.(*ast.TypeSpec)
+			if !isType || !spec.Name.IsExported() || !listsTypes(pkg) {
+				continue
+			}
+			if names := jsonNames(spec); len(names) > 0 {
+				s.add("json "+pkg+"."+spec.Name.Name, names...)
 			}
 		}
 		return nil
 	})
-	for spec, name := range promised {
-		if other, ok := spec.Type.(*ast.SelectorExpr); ok && !spec.Assign.IsValid() { // it has the fields of another package's type
-			spec = cmp.Or(declared[types.ExprString(other)], spec)
-		}
-		if names := jsonNames(spec); len(names) > 0 {
-			s.add("json "+name, names...)
-		}
-	}
-	return err
+}
+
+// listsTypes reports whether the exported types of a package may be stored, or be part of the API.
+func listsTypes(pkg string) bool {
+	parts := strings.Split(pkg, "/")
+	public := parts[0] != "cmd" && parts[0] != "e2e" && !slices.Contains(parts, "internal")
+	return public || pkg == "internal/runview"
 }
 
 func (s Surface) addFile(pkg string, file *ast.File) {
