@@ -72,18 +72,18 @@ type Deps struct {
 	Services   Services
 	Restarts   restarts
 	Hosts      hosts
-	Estate     estate // optional, like the next four; see singleRun
+	Estate     estate
 	Withholder withholder
 	Runs       runs
 	RunControl runControl
 	Roles      roles
-	Patching   patchStatus    // optional too
-	Setup      hostSetup      // likewise
-	Clients    serviceDetails // likewise
-	Updates    updateLister   // likewise
-	Steering   steering       // likewise
-	Calls      serviceCalls   // likewise
-	Guards     guards         // likewise
+	Patching   patchStatus
+	Setup      hostSetup
+	Clients    serviceDetails
+	Updates    updateLister
+	Steering   steering
+	Calls      serviceCalls
+	Guards     guards
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -165,7 +165,6 @@ func (a *API) Awaits(what string) { a.gate.awaited.Store(&what) }
 
 // SetReady installs the dependencies and releases waiting requests. Call it once.
 func (a *API) SetReady(d Deps) {
-	d = d.withDefaults()
 	a.access = access.New(access.Config{Records: d.Store, Cluster: d.Cluster, Pass: d.Migrations.Pass, Through: d.Self.Name, Log: a.log, DataDir: d.DataDir})
 	a.member = memberRoutes{self: d.Self, contained: d.Contained, store: d.Store, leader: d.Cluster.Leader, removed: d.Cluster.Removed,
 		issues: d.Status.Issues, calls: d.Calls, issue: a.access.IssueFor}

@@ -332,8 +332,8 @@ func (s *script) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 	return s.Unstage(ctx, by)
 }
 
-func (s *script) StartRestart(ctx context.Context, name string, body []byte, by string) (string, error) {
-	return "u1", oneService{}.Restart(ctx, name, body, by)
+func (s *script) StartRestart(_ context.Context, name string, _ []byte, _ string) (string, error) {
+	return "", model.Problemf(model.NotFound, "no host has adopted a service %q", name)
 }
 
 func (s *script) SetRole(context.Context, string, bool) error { return s.err }
@@ -461,7 +461,8 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
 		Withholder: m.hosts, Patching: m.hosts, Updates: m.hosts, Steering: m.hosts, Guards: m.hosts, Setup: m.hosts,
-		Services: oneService{}, Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
+		Services: oneService{}, Clients: oneService{}, Calls: oneService{},
+		Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
 		Support:  m.collector(),
 		Restarts: failedRestart{},
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
@@ -475,8 +476,12 @@ func (oneService) List(context.Context) ([]model.Service, error) {
 	return []model.Service{{Name: "kv", Version: "1.0.0", Members: []model.ServiceMember{{Name: "n1", Version: "1.0.0", Image: "sha256:tree", Healthy: true}}}}, nil
 }
 
-func (oneService) Restart(_ context.Context, name string, _ []byte, _ string) error {
-	return model.Problemf(model.NotFound, "no host has adopted a service %q", name)
+func (oneService) ServiceCalls() ([]string, error) { return nil, nil }
+
+func (oneService) ClientNotes(context.Context, string) (map[string][]string, error) { return nil, nil }
+
+func (oneService) ServiceBackups(context.Context, string) (map[string]model.HostBackups, error) {
+	return nil, nil
 }
 
 func must(t testing.TB, c *soloCluster, op fsm.Op, body any) {

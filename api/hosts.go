@@ -14,9 +14,7 @@ import (
 
 // hosts lists, patches and reboots the members' hosts. Hosts are named by their members' names or IDs.
 type hosts interface {
-	List(ctx context.Context) ([]model.Host, error)
 	Plan(ctx context.Context, order model.HostRun, options []byte) (model.HostPlan, error)
-	Start(ctx context.Context, order model.HostRun, options []byte, by string) error
 	GiveUp(ctx context.Context, name, by string) error
 
 	Maintenance(name string) (model.Maintenance, error)
@@ -24,14 +22,13 @@ type hosts interface {
 	Exit(ctx context.Context, name string) error
 	Withdraw(ctx context.Context, name, id string) error
 
-	Schedule() (model.PatchScheduleStatus, error)
 	SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) error
 	RemoveSchedule(ctx context.Context, by string) error
 }
 
 // estate has the operations on hosts that work with labels, and with several runs and schedules.
 type estate interface {
-	// ListOn is like List for the hosts that a selector matches. If quick is set, it waits for no host.
+	// ListOn returns the hosts that a selector matches. If quick is set, it waits for no host.
 	ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error)
 	Label(ctx context.Context, names []string, set model.Labels, remove []string) error
 	StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error)

@@ -50,7 +50,7 @@ func (h *fakeHosts) take() string {
 	return asked
 }
 
-func (h *fakeHosts) List(context.Context) ([]model.Host, error) {
+func (h *fakeHosts) ListOn(context.Context, string, bool) ([]model.Host, error) {
 	return []model.Host{
 		{Name: "n1", Leads: []string{"kv"}, Maintenance: &sampleMaintenance, State: "enters maintenance", HostStatus: model.HostStatus{
 			Enabled: true, Updates: 1, SecurityUpdates: 1, Packages: samplePackages, SecuritySince: sampleTime, NeedsReboot: model.NeedYes, RebootReason: "kernel 6.2",
@@ -66,8 +66,8 @@ func (h *fakeHosts) Plan(_ context.Context, order model.HostRun, options []byte)
 		h.ask("plan %s with %q", describeRun(order), options)
 }
 
-func (h *fakeHosts) Start(_ context.Context, order model.HostRun, options []byte, by string) error {
-	return h.ask("start %s with %q by %s", describeRun(order), options, by)
+func (h *fakeHosts) StartRun(_ context.Context, order model.HostRun, options []byte, by string) (string, error) {
+	return "u1", h.ask("start %s with %q by %s", describeRun(order), options, by)
 }
 
 func describeRun(r model.HostRun) string {
@@ -100,7 +100,7 @@ func (h *fakeHosts) Withdraw(_ context.Context, name, id string) error {
 	return h.ask("withdraw %q of %s", id, name)
 }
 
-func (h *fakeHosts) Schedule() (model.PatchScheduleStatus, error) {
+func (h *fakeHosts) NamedSchedule(string) (model.PatchScheduleStatus, error) {
 	return model.PatchScheduleStatus{PatchSchedule: model.PatchSchedule{Window: "Sun 02:00-05:00", Security: true}, By: "admin", Since: sampleTime, Next: sampleTime,
 		Last: &model.PatchAttempt{At: sampleTime, Closes: sampleTime, Upgrade: "u1", Refusal: "n2 is not enabled"}}, h.err
 }
@@ -116,10 +116,6 @@ func (h *fakeHosts) RemoveSchedule(_ context.Context, by string) error {
 	return h.ask("remove the schedule by %s", by)
 }
 
-func (h *fakeHosts) ListOn(ctx context.Context, _ string, _ bool) ([]model.Host, error) {
-	return h.List(ctx)
-}
-
 func (*fakeHosts) Report(_ context.Context, q hostreport.Query) (model.HostReport, error) {
 	return hostreport.Begin(q, time.Now())
 }
@@ -127,12 +123,7 @@ func (*fakeHosts) Report(_ context.Context, q hostreport.Query) (model.HostRepor
 func (*fakeHosts) Retention() (none model.RetentionStatus, _ error)    { return none, nil }
 func (*fakeHosts) SetRetention(context.Context, model.Retention) error { return nil }
 
-func (h *fakeHosts) NamedSchedule(string) (model.PatchScheduleStatus, error) { return h.Schedule() }
-func (h *fakeHosts) Schedules() ([]model.PatchScheduleStatus, error)         { return nil, h.err }
-
-func (h *fakeHosts) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (string, error) {
-	return "u1", h.Start(ctx, order, options, by)
-}
+func (h *fakeHosts) Schedules() ([]model.PatchScheduleStatus, error) { return nil, h.err }
 
 func (h *fakeHosts) Label(_ context.Context, names []string, set model.Labels, remove []string) error {
 	if len(set) == 0 {
@@ -287,18 +278,4 @@ func TestHistory_Patch(t *testing.T) {
 	must(t, m.cluster, fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u1", From: model.PhaseChecking, To: model.PhaseFailed})
 	m.says(t, "GET", "/api/v3/system/upgrade/history", "", 200, `"hosts":{"patch":true,"security":true,"reboot":"if-needed"`)
 	m.says(t, "GET", "/api/v3/system/upgrade/history/u1", "", 200, `"host":{"packages":[{"name":"libssl3"`)
-}
-
-func TestHosts_WithoutOptionalDeps(t *testing.T) {
-	m := newMember(t)
-	d := m.deps()
-	d.Estate, d.Runs, d.RunControl, d.Roles = nil, nil, nil, nil
-	m.SetReady(d)
-	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "working"}}
-	for _, r := range hostRequests {
-		if r.path == "/labels" || strings.Contains(r.path, "name=") {
-			r.status, r.answer = 422, "supports neither"
-		}
-		m.says(t, r.method, hostsPath+r.path, r.body, r.status, r.answer)
-	}
 }

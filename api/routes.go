@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/api/profile"
 	"github.com/theseusd/theseus/api/rebar"
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
@@ -261,7 +261,7 @@ func (a *API) routeUpgrade() {
 	r.Get(upgrade+"/progress", a.read(viewer, a.tracked.getProgress))
 	lines := listing.Of[transcript.Line]("transcript", "")
 	r.Get(upgrade+"/transcript", a.list(viewer, lines, a.past.currentLines))
-	r.Get(upgrade+"/history", a.list(viewer, listing.Of[report.Past]("history", "id"), a.past.list))
+	r.Get(upgrade+"/history", a.list(viewer, listing.Of[runview.Past]("history", "id"), a.past.list))
 	r.Get(upgrade+"/history/{id}", a.read(viewer, a.past.get))
 	r.Get(upgrade+"/history/{id}/transcript", a.list(viewer, lines, a.past.lines))
 	r.Get(upgrade+"/history/{id}/receipt", a.read(viewer, a.past.receipt))

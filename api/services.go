@@ -10,12 +10,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Services lists and restarts the cluster's adopted services.
+// Services lists the cluster's adopted services.
 type Services interface {
 	// List returns the services sorted by name, with the state of each host.
 	List(ctx context.Context) ([]model.Service, error)
-	// Restart starts a rolling restart with the run options in body.
-	Restart(ctx context.Context, service string, body []byte, by string) error
 }
 
 // serviceDetails answers by member what only the page of one service shows.

@@ -32,25 +32,15 @@ type steeringRoutes struct {
 func (a *API) routeSteering() {
 	const blackouts, alerts, approval = rest.Root + "/blackouts", rest.Root + "/alerts", rest.Root + "/runs/{id}/approval"
 	r, s := a.router, &a.steering
-	r.Get(blackouts, a.read(viewer, s.served(s.blackouts)))
-	r.Put(blackouts+"/{name}", a.write(operator, a.gate.reread(a.guarded(s.served(s.setBlackout)))).WithBody())
-	r.Delete(blackouts+"/{name}", a.write(operator, a.gate.reread(a.guarded(s.served(s.removeBlackout)))))
-	r.Get(alerts, a.read(viewer, s.served(s.alerts)))
-	r.Put(alerts+"/{name}", a.write(admin, a.gate.reread(a.guarded(s.served(s.setAlerts)))).WithBody())
-	r.Delete(alerts+"/{name}", a.write(admin, a.gate.reread(a.guarded(s.served(s.removeAlerts)))))
-	r.Post(alerts+"/{name}/test", a.write(operator, s.served(s.testAlerts)))
-	r.Get(approval, a.read(viewer, s.served(s.approvalList)).ThatIsCostly())
-	r.Post(approval, a.write(operator, s.served(s.approve)).WithBody())
-}
-
-// served refuses a route if Deps.Steering is nil.
-func (s *steeringRoutes) served(next rest.Handler) rest.Handler {
-	return func(h http.Header, r *http.Request) (int, any, error) {
-		if s.steering == nil {
-			return 0, nil, model.Problemf(model.Refused, "this server supports neither blackouts, alerts nor approvals")
-		}
-		return next(h, r)
-	}
+	r.Get(blackouts, a.read(viewer, s.blackouts))
+	r.Put(blackouts+"/{name}", a.write(operator, a.gate.reread(a.guarded(s.setBlackout))).WithBody())
+	r.Delete(blackouts+"/{name}", a.write(operator, a.gate.reread(a.guarded(s.removeBlackout))))
+	r.Get(alerts, a.read(viewer, s.alerts))
+	r.Put(alerts+"/{name}", a.write(admin, a.gate.reread(a.guarded(s.setAlerts))).WithBody())
+	r.Delete(alerts+"/{name}", a.write(admin, a.gate.reread(a.guarded(s.removeAlerts))))
+	r.Post(alerts+"/{name}/test", a.write(operator, s.testAlerts))
+	r.Get(approval, a.read(viewer, s.approvalList).ThatIsCostly())
+	r.Post(approval, a.write(operator, s.approve).WithBody())
 }
 
 // readNamed reads a body, and sets its field name from the path.

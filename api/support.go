@@ -129,7 +129,7 @@ func (a *supportRoutes) parts(unrecorded error) []support.Part {
 		support.JSON("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
 		support.JSON("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
 		support.JSON("services", "services with version, health and drift on each host", d.Services.List),
-		support.JSON("hosts", "hosts with their updates, needs and maintenance", d.Hosts.List),
+		support.JSON("hosts", "hosts with their updates, needs and maintenance", a.hosts),
 		support.JSON("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
 		support.JSON("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
 		support.JSON("features", "features, with the reason for each that is off", local(d.Status.Features)),
@@ -191,6 +191,10 @@ func (a *supportRoutes) jobs() ([]model.Job, error) {
 		all[i].Log, all[i].Checkpoint = nil, ""
 	}
 	return all, err
+}
+
+func (a *supportRoutes) hosts(ctx context.Context) ([]model.Host, error) {
+	return a.deps.Estate.ListOn(ctx, "", false)
 }
 
 func (a *supportRoutes) latestUpgrades() ([]report.PastUpgrade, error) {

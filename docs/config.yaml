@@ -71,7 +71,7 @@
 # it is over; see docs/monitoring.md. The leader's value applies.
 #trouble-grace: 2m
 
-# Origins whose pages may call the API with a token of their own; see docs/api.md.
+# Origins whose pages may call the API with a token of their own; see docs/reference/api.md.
 # "*" lets any page read. Default: none.
 #cors-origin: [https://tools.example.com]
 

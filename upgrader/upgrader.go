@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -48,7 +49,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/notify/post"
 	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/receipt"
-	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/start"
 	"github.com/theseusd/theseus/upgrader/status"
 	"github.com/theseusd/theseus/upgrader/timeline"
@@ -217,7 +217,7 @@ func New(c Config) *Upgrader {
 	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
 	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.New(), Log: c.Log})
 	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
-		Actions:    func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
+		Actions:    func(p ledger.Picture) []runview.Action { return u.Control.Actions(p) },
 		Companions: func(p ledger.Picture) []string { return u.agent.Services.Companions(p) },
 		Calls:      func(now time.Time) ([]model.OperatorCall, error) { return u.Hosts.Calls(now) },
 		Host:       func() *model.HostStatus { return u.agent.Inventory.HostStatus() },

@@ -41,7 +41,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
-	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/impact"
 	"github.com/theseusd/theseus/upgrader/jobs"
@@ -128,7 +127,7 @@ func (d *daemon) open(ctx context.Context) error {
 	u := d.upgrader
 	d.api.SetReady(api.Deps{
 		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
-		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
+		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u}, Self: d.self, Contained: os.Getpid() == 1,
 		Support: d.collector(), Process: metricsSource{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
 		Restarts: restarts{u, d.jobs}, Hosts: u.Hosts, Estate: u.Hosts, Runs: u.Status, RunControl: u.Control, Roles: d.node,
 		Withholder: u.Hosts, Setup: u.Hosts, Patching: u.Hosts, Updates: u.Hosts, Steering: u.Hosts, Guards: u.Hosts,
@@ -333,10 +332,7 @@ func (d *daemon) openUpgrader(context.Context) error {
 }
 
 // services gives the API the adopted services.
-type services struct {
-	upgrader *upgrader.Upgrader
-	*control.Service
-}
+type services struct{ upgrader *upgrader.Upgrader }
 
 func (s services) List(ctx context.Context) ([]model.Service, error) { return s.upgrader.Services(ctx) }
 

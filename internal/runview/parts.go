@@ -2,7 +2,7 @@ package runview
 
 import "github.com/theseusd/theseus/model"
 
-// This file has the smaller parts of a Run. Package report has released types with the same names and fields.
+// This file has the smaller parts of a Run.
 
 // Cause is a typed reason why a run does not go on, or needs a person after its end.
 type Cause struct {

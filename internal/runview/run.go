@@ -54,7 +54,7 @@ type Run struct {
 	WaitingFor    *WaitingFor `json:"waiting-for,omitzero"`
 	Causes        []Cause     `json:"causes,omitzero"`  // of the wait, as far as they are typed; see AllCauses
 	NeedsOperator bool        `json:"needs-operator"`   // see report.NeedsPerson
-	Actions       []Action    `json:"actions,omitzero"` // set by report.ProfileOf
+	Actions       []Action    `json:"actions,omitzero"` // set by package status
 	Health        []Health    `json:"health,omitzero"`  // of all services, now
 
 	// Confirm holds the states that bind Actions, by KIND/NAME. Package status sets it.

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/member/legacy"
 )
 
-// WaitingFor describes an upgrade's current wait to users. Package report has a released type with the same fields.
+// WaitingFor describes an upgrade's current wait to users.
 type WaitingFor struct {
 	What    string   `json:"what"` // set by Render
 	Since   string   `json:"since"`
@@ -36,6 +36,12 @@ const (
 
 // ForOperator reports whether the wait can end only through an operator's action.
 func (w *WaitingFor) ForOperator() bool { return !slices.Contains(w.Options, spec.Wait) }
+
+// Await replaces the party and the subject.
+func (w *WaitingFor) Await(party Party, subject string) {
+	w.For = party
+	w.Subject = subject
+}
 
 // Render sets What and Choices from their parts.
 func (w *WaitingFor) Render() {

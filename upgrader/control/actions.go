@@ -1,6 +1,7 @@
 package control
 
 import (
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -8,17 +9,17 @@ import (
 )
 
 // Actions returns the operations that are currently possible, in display order.
-func (s *Service) Actions(p ledger.Picture) []report.Action { return actions(p, s.Cluster.Voters()) }
+func (s *Service) Actions(p ledger.Picture) []runview.Action { return actions(p, s.Cluster.Voters()) }
 
-func actions(p ledger.Picture, voters []string) []report.Action {
-	all := []report.Action{}
+func actions(p ledger.Picture, voters []string) []runview.Action {
+	all := []runview.Action{}
 	if p.NoLeader != "" || p.Upgrade == nil { // no operation is possible
 		return all
 	}
 	up := p.Upgrade
-	offer := func(is bool, a report.Action) {
+	offer := func(is bool, a runview.Action) {
 		if is {
-			all = append(all, a.For(up))
+			all = append(all, report.ActionFor(up, a))
 		}
 	}
 	change := func(of func(ledger.Picture) (bool, error)) bool {

@@ -15,14 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// Restart starts a rolling restart of a service, with the run options in body. A restart runs as an
-// upgrade to the files that each host already has. It has no soak unless body asks for one.
-func (s *Service) Restart(ctx context.Context, service string, body []byte, by string) error {
-	_, err := s.StartRestart(ctx, service, body, by)
-	return err
-}
-
-// StartRestart is like Restart, and returns the ID of the run.
+// StartRestart starts a rolling restart of a service, with the run options in body, and returns the ID of the run. A restart
+// runs as an upgrade to the files that each host already has. It has no soak unless body asks for one.
 func (s *Service) StartRestart(ctx context.Context, service string, body []byte, by string) (id string, err error) {
 	o, err := start.Parse(body, time.Now())
 	if err != nil {

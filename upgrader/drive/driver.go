@@ -36,18 +36,10 @@ type Config struct {
 	Applied func() uint64
 	// Daemon carries out upgrades of theseusd, and Services every other kind of run.
 	Daemon, Services Subject
-	// Armed returns the attempt that this member has prepared a swap for, or 0.
-	//
-	// Deprecated: set Daemon.
-	Armed func(upgrade string) int
 	// Apart describes the members whose records differ.
 	Apart func(context.Context, ledger.Picture) ([]string, error)
 	// InContact, if set, reports whether a member answers the leader's heartbeats and has announced no fault.
 	InContact func(member string) bool
-	// Effects returns the effects that the Driver does not perform itself.
-	//
-	// Deprecated: set Daemon.
-	Effects func() map[rollout.Effect]Effect
 	// Near, if set, is called when this member's turn becomes imminent, or stops being so.
 	Near func(bool)
 	// Busy tells the loop's watchdog how long the next operation may take.

@@ -41,9 +41,20 @@ func (o fakePeers) Call(_ context.Context, member, _ string, _, out any) error {
 	return nil
 }
 
+// members is a Subject that only surveys the members.
+type members struct {
+	idleSubject
+	cluster Cluster
+}
+
+func (m members) Survey(ctx context.Context, p ledger.Picture) (Survey, error) {
+	return SurveyMembers(ctx, m.cluster, "n1", p), nil
+}
+
 func newDriver(o Cluster) *Driver {
-	return New(Config{Self: model.Member{ID: "n1", Name: "n1"}, Cluster: o, Applied: func() uint64 { return 7 }, Armed: func(string) int { return 0 },
-		Busy: func(time.Duration) {}, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	return New(Config{Self: model.Member{ID: "n1", Name: "n1"}, Cluster: o, Applied: func() uint64 { return 7 },
+		Daemon: members{cluster: o},
+		Busy:   func(time.Duration) {}, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 }
 
 // A member must catch up before it counts as healthy, since a pending entry could crash it.

@@ -42,11 +42,8 @@ var ErrPending = errors.New("it continues in the background")
 
 // subject returns the Subject of an upgrade.
 func (d *Driver) subject(up *model.Upgrade) Subject {
-	switch {
-	case !kind.Of(up).MovesCluster:
-		return d.Services
-	case d.Daemon != nil:
+	if kind.Of(up).MovesCluster {
 		return d.Daemon
 	}
-	return effectsSubject{d}
+	return d.Services
 }

@@ -46,8 +46,6 @@ type Picture struct {
 	Migrations  model.MigrationRecord // set from fsm.DataLevel on
 	ServiceData model.ServiceData     // likewise
 	ReleaseJob  *model.Job            // the current migration job of Release, even if another run is on record
-
-	whole *Picture // the picture that Subject derived this one from
 }
 
 // Record returns the upgrade that the loop acts on. If nothing is staged or being staged, that is
@@ -61,7 +59,6 @@ func (p Picture) Record() *model.Upgrade {
 
 // Daemon returns p without any run or staging that does not replace the theseusd binary.
 func (p Picture) Daemon() Picture {
-	p = p.Whole()
 	if !kind.Of(p.Upgrade).MovesCluster {
 		p.Upgrade = nil
 	}

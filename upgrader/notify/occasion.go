@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -173,7 +174,7 @@ func heldUp(p ledger.Picture) (all []model.Notice) {
 	return all
 }
 
-func waitNotice(p ledger.Picture, u *model.Upgrade, w *report.WaitingFor, key string) model.Notice {
+func waitNotice(p ledger.Picture, u *model.Upgrade, w *runview.WaitingFor, key string) model.Notice {
 	n := newNotice(p, u, model.NoticeWaiting, key)
 	n.About.Reason, n.About.Choices = w.What, w.Choices
 	return n
@@ -193,7 +194,7 @@ func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
 }
 
 // commands returns only the commands among the choices, because the other advice changes as members catch up.
-func commands(w *report.WaitingFor) (all string) {
+func commands(w *runview.WaitingFor) (all string) {
 	for _, c := range w.Options {
 		if c.Command != "" {
 			all += " " + c.String()

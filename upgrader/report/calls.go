@@ -11,7 +11,6 @@ import (
 
 // ServiceCalls returns the problems of services that wait for a person.
 func ServiceCalls(p ledger.Picture) (calls []string) {
-	p = p.Whole()
 	var idle []model.OwedMigration
 	for _, o := range p.ServiceData.Owed {
 		runs := func(a model.Attempt) bool { return a.Service == o.Service && a.Name == o.Name }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -44,12 +45,12 @@ func packageCommand(p ledger.Picture, version string) string {
 	return command
 }
 
-func actionOf(id, method, path, effect, undo string) Action {
-	return Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
+func actionOf(id, method, path, effect, undo string) runview.Action {
+	return runview.Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
 }
 
-// For returns the action for one of several runs. An action for the staged package stays as it is.
-func (a Action) For(up *model.Upgrade) Action {
+// ActionFor returns the action for one of several runs. An action for the staged package stays as it is.
+func ActionFor(up *model.Upgrade, a runview.Action) runview.Action {
 	command := kind.Command(up, a.ID)
 	if words := strings.Fields(command); words[1] == "run" {
 		a.Command = command
@@ -60,7 +61,7 @@ func (a Action) For(up *model.Upgrade) Action {
 }
 
 // StartAction returns the action that starts an upgrade, or continues a failed one.
-func StartAction(up *model.Upgrade, forced bool) Action {
+func StartAction(up *model.Upgrade, forced bool) runview.Action {
 	a := actionOf("start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")
 	if point := PointOf(up); point != nil {
 		a.Undo = "rollback, until the point of no return: " + strings.Join(point.When, ", ")
@@ -76,7 +77,7 @@ func StartAction(up *model.Upgrade, forced bool) Action {
 
 // CancelAction returns the action that cancels a scheduled start, or a rollback that has only undone
 // migrations so far.
-func CancelAction(up *model.Upgrade) Action {
+func CancelAction(up *model.Upgrade) runview.Action {
 	if up.Schedule != nil {
 		return actionOf("cancel", "DELETE", "run", "the scheduled start is cancelled, and the package stays staged", "start")
 	}
@@ -84,17 +85,17 @@ func CancelAction(up *model.Upgrade) Action {
 }
 
 // ResumeAction returns the action that resumes a paused run.
-func ResumeAction(up *model.Upgrade) Action {
+func ResumeAction(up *model.Upgrade) runview.Action {
 	return actionOf("resume", "POST", "resume", "the "+Noun(up)+" continues where it paused", "pause")
 }
 
 // PauseAction returns the action that pauses after the current step.
-func PauseAction() Action {
+func PauseAction() runview.Action {
 	return actionOf("pause", "POST", "pause", "the current step ends, and no new step starts", "resume")
 }
 
 // CompleteAction returns the action that completes an upgrade, or approves its point of no return.
-func CompleteAction(up *model.Upgrade) Action {
+func CompleteAction(up *model.Upgrade) runview.Action {
 	effect := kind.Of(up).Complete(up.Archive)
 	if rollout.HeldAtPoint(up) {
 		effect = "the next host passes the point of no return: " + rollout.PointText(up, up.Pass)
@@ -103,7 +104,7 @@ func CompleteAction(up *model.Upgrade) Action {
 }
 
 // RollbackAction returns the action that reverts every member.
-func RollbackAction(p ledger.Picture) Action {
+func RollbackAction(p ledger.Picture) runview.Action {
 	up := p.Upgrade
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
 	if risks := undoRisks(p); len(risks) > 0 {
@@ -123,7 +124,7 @@ func RollbackAction(p ledger.Picture) Action {
 }
 
 // UnstageAction returns the action that deletes the package and stops a running upgrade.
-func UnstageAction(up *model.Upgrade) Action {
+func UnstageAction(up *model.Upgrade) runview.Action {
 	effect := "the package is deleted, and every member stays on the version that it runs"
 	if !kind.Of(up).HasPackage {
 		effect = runName(up) + " is deleted, and no further host is changed"

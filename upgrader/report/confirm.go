@@ -6,13 +6,14 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/member/confirm"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // States returns the states that bind the actions on p's run, and those of the hosts that have a turn in it.
-func States(p ledger.Picture, actions []Action) confirm.Set {
+func States(p ledger.Picture, actions []runview.Action) confirm.Set {
 	set := confirm.Set{}
 	for _, a := range actions {
 		set.Add(fsm.RunState(confirm.Kind(a.ID), p.Upgrade))

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -82,11 +83,11 @@ func overdue(up *model.Upgrade, row model.Progress) bool {
 }
 
 // bakeWait completes the wait of a run whose first hosts bake.
-func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
+func bakeWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
 	up := p.Upgrade
 	whole, first := dispatch.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
-	w.await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole)))
+	w.Await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole)))
 	switch {
 	case up.Bake == nil:
 	case dispatch.AwaitsApproval(up):
@@ -130,7 +131,7 @@ func OnlyLacksApproval(p ledger.Picture) bool {
 }
 
 // addFurtherWaits adds the approval and the holds that will remain when the first wait of a bake has ended.
-func addFurtherWaits(p ledger.Picture, w *WaitingFor) *WaitingFor {
+func addFurtherWaits(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
 	up := p.Upgrade
 	for i, seen := range up.Bake.Waits() {
 		if i > 0 && seen.Cause == model.BakeApproval {
@@ -157,7 +158,7 @@ func holdText(p ledger.Picture, h hold.Hold) string {
 	return h.Why + ", on " + rollout.Names(h.Hosts, p.Members)
 }
 
-func offerIgnore(up *model.Upgrade, h hold.Hold, w *WaitingFor) {
+func offerIgnore(up *model.Upgrade, h hold.Hold, w *runview.WaitingFor) {
 	ignore := offer("theseus run resume "+target.Short(up.ID)+" --ignore "+h.Finding(), "")
 	if !slices.Contains(w.Options, ignore) {
 		w.Options = append(w.Options, ignore)
@@ -165,13 +166,13 @@ func offerIgnore(up *model.Upgrade, h hold.Hold, w *WaitingFor) {
 }
 
 // heldWait completes the wait of a run for blackouts and alerts.
-func heldWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
+func heldWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
 	var reasons []string
 	for _, h := range p.DueHolds(p.Upgrade, time.Now()) {
 		reasons = append(reasons, holdText(p, h))
 		offerIgnore(p.Upgrade, h, w)
 	}
-	w.await("", strings.Join(reasons, andFor))
+	w.Await("", strings.Join(reasons, andFor))
 	return w
 }
 

@@ -20,20 +20,20 @@ import (
 
 // PastUpgrade holds the details of an ended upgrade.
 type PastUpgrade struct {
-	Past
-	Runs       int          `json:"runs"`
-	Options    PastOptions  `json:"options"` // of its last run
-	Transcript []string     `json:"transcript"`
-	Members    []PastMember `json:"members"`
-	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
+	runview.Past
+	Runs       int                 `json:"runs"`
+	Options    runview.PastOptions `json:"options"` // of its last run
+	Transcript []string            `json:"transcript"`
+	Members    []PastMember        `json:"members"`
+	HandOvers  []runview.HandOver  `json:"hand-overs,omitempty"`
 
 	Summary         runview.Summary        `json:"summary"` // of this try, as it has ended
 	FailedMigration *model.FailedMigration `json:"failed-migration,omitempty"`
 
 	// Set only for an upgrade of services.
-	Passes         []servicePass         `json:"passes,omitempty"`
-	Point          *PointOfNoReturn      `json:"point-of-no-return,omitempty"`
-	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
+	Passes         []runview.Pass           `json:"passes,omitempty"`
+	Point          *runview.PointOfNoReturn `json:"point-of-no-return,omitempty"`
+	ServiceBackups []model.ServiceBackup    `json:"service-backups,omitempty"`
 }
 
 // PastMember is one member's result in an ended upgrade.
@@ -52,15 +52,15 @@ type PastMember struct {
 	FromDeb string `json:"from-deb,omitempty"` // the Debian versions of From and Runs
 	RunsDeb string `json:"runs-deb,omitempty"`
 
-	Steps  []StepTime `json:"steps"`
-	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed
+	Steps  []runview.StepTime `json:"steps"`
+	Impact *runview.Impact    `json:"impact,omitempty"` // absent if it was not probed
 
 	Service string          `json:"service,omitempty"` // a member has one entry for each of its services
 	Host    *model.HostWork `json:"host,omitempty"`    // in a patch or a reboot
 }
 
 // History returns the ended upgrades, newest first.
-func History(v *fsm.View) ([]Past, error) {
+func History(v *fsm.View) ([]runview.Past, error) {
 	all, err := v.History()
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func History(v *fsm.View) ([]Past, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := []Past{}
+	list := []runview.Past{}
 	for _, u := range all {
 		entry := Summary(u, now)
 		entry.TakenBack = takenBack(ledger.Picture{Former: now, Past: all}, &u)
@@ -160,9 +160,9 @@ func findPast(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 }
 
 // Summary returns an upgrade's entry in the history list. now holds the current members by ID.
-func Summary(u model.Upgrade, now map[string]model.Member) Past {
+func Summary(u model.Upgrade, now map[string]model.Member) runview.Past {
 	from, to := pass.Labels(&u)
-	return Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
+	return runview.Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
 		Outcome: pastOutcome(u), Undone: wasUndone(&u), AskedBy: askedBy(&u), StartedBy: u.StartedBy, OrderedBy: orderers(&u),
@@ -249,14 +249,15 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	now, impacts := ledger.ByID(members), impactsOf(&u)
 	name := func(id string) string { return cmp.Or(now[id].Name, id) }
 	p := PastUpgrade{Past: Summary(u, now), Runs: u.Runs, Transcript: append([]string{}, u.Transcript...), Members: []PastMember{},
-		Options: optionsOf(u.Options, now), HandOvers: releasedHandOvers(handOversOf(&u)), Passes: releasedPasses(passesOf(&u, "")), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
+		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
 	steps := map[string]map[string][]runview.StepTime{"": stepsOf(&u)} // by service
 	for _, b := range u.Archive.Services {
 		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))
 	}
 	for _, m := range u.Members {
 		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Host: m.Host, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
-			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: releasedSteps(steps[m.Service][name(m.ID)]), Impact: releasedImpact(impacts[m.ID])})
+			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled),
+			Steps: append([]runview.StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
 	passOf := func(m PastMember) int {
 		return slices.IndexFunc(u.Members, func(row model.Progress) bool { return row.Service == m.Service })
@@ -267,8 +268,8 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	return p
 }
 
-func optionsOf(o model.Options, members map[string]model.Member) PastOptions {
-	out := PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
+func optionsOf(o model.Options, members map[string]model.Member) runview.PastOptions {
+	out := runview.PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
 	if o.Soak > 0 {
 		out.Soak = rollout.Span(o.Soak)
 	}

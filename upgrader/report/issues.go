@@ -12,7 +12,7 @@ import (
 
 // Issues returns the obstacles to a start and the cluster's current problems, sorted.
 func Issues(p ledger.Picture) []string {
-	all := startIssues(p.Whole())
+	all := startIssues(p)
 	for _, f := range PresentIssues(p) {
 		all = append(all, f.String())
 	}
@@ -37,7 +37,6 @@ func startIssues(p ledger.Picture) []string {
 // PresentIssues returns the current problems: findings, members on unexpected builds, and the issues that
 // members report.
 func PresentIssues(p ledger.Picture) (all []model.Finding) {
-	p = p.Whole()
 	add := func(id, what string) {
 		all = append(all, model.Finding{Name: model.FindingIssue, Member: p.Shown()[id].Name, What: what})
 	}

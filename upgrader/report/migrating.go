@@ -16,7 +16,7 @@ import (
 )
 
 // migrationWait fills in w for an upgrade that waits for a migration.
-func migrationWait(p ledger.Picture, w *WaitingFor) {
+func migrationWait(p ledger.Picture, w *runview.WaitingFor) {
 	up := p.Upgrade
 	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{chooseBack}
 	if up.Completed {
@@ -32,7 +32,7 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 		names, back = rollout.Unfinished(up, model.MigrationPhases()...), nil
 	}
 	choices := func(all ...choice) []choice { return append(all, back...) }
-	w.await("", DataText(p, names))
+	w.Await("", DataText(p, names))
 	if rollout.HoldsWrites(up, p.Job) {
 		w.Until, w.Then = stallsAt(up, p.Job), "the migration is paused if it has made no progress, and other writes are accepted again"
 		w.Timeout = true
@@ -60,7 +60,7 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 	case j != nil && up.Phase == model.PhaseFinished:
 		w.Options = choices(spec.Wait, offer("theseus jobs pause "+j.ID, ""), offer("theseus jobs pace "+j.ID+" --rate N", ""))
 	case j == nil && rollout.GivenUp(up) && len(names) > 0:
-		w.await(runview.Operator, "the final check found unmigrated data several times: "+w.Subject)
+		w.Await(runview.Operator, "the final check found unmigrated data several times: "+w.Subject)
 		w.Options = choices(offer("theseus system upgrade history", ""), offer("theseus jobs run "+names[0], ""))
 	}
 }
@@ -115,9 +115,9 @@ func stallsAt(up *model.Upgrade, j *model.Job) string {
 }
 
 // undoWait describes the wait of a rollback while migrations are undone.
-func undoWait(p ledger.Picture) *WaitingFor {
+func undoWait(p ledger.Picture) *runview.WaitingFor {
 	up, j := p.Upgrade, p.Job
-	w := &WaitingFor{Since: up.Since}
+	w := &runview.WaitingFor{Since: up.Since}
 	if !rollout.Undoing(j) {
 		j = nil // ignore a forward migration, which the rollback is about to end
 	}
@@ -147,7 +147,7 @@ func undoWait(p ledger.Picture) *WaitingFor {
 		w.Timeout = true
 	}
 	if up.Paused != nil {
-		w.await(runview.Operator, "paused by "+up.Paused.By+"; then for "+w.whom())
+		w.Await(runview.Operator, "paused by "+up.Paused.By+"; then for "+w.Whom("the operator"))
 		w.Since = up.Paused.Since
 		w.Options = []choice{chooseResume, forward}
 	}

@@ -196,9 +196,9 @@ func MissedMigrationsRemedy(up *model.Upgrade) string {
 }
 
 // missedMigrationsWait describes the wait of such a package.
-func missedMigrationsWait(p ledger.Picture) *WaitingFor {
+func missedMigrationsWait(p ledger.Picture) *runview.WaitingFor {
 	up := p.Upgrade
-	w := &WaitingFor{For: runview.Operator, Subject: MissedMigrationsText(up), Since: up.Since}
+	w := &runview.WaitingFor{For: runview.Operator, Subject: MissedMigrationsText(up), Since: up.Since}
 	left := rollout.Unfinished(up, model.MigrationPhases()...)
 	switch {
 	case p.Job != nil:

@@ -18,7 +18,6 @@ const BlockedThreshold = 5 * time.Minute
 // NeedsPerson reports whether the run in p needs a person now. The screen, the param needs-operator, the messages, the
 // metrics and the dashboard all show this answer. p must come from WithAlarms.
 func NeedsPerson(p ledger.Picture) bool {
-	p = p.Whole()
 	p.NoLeader = "" // an election ends by itself, and a lost quorum is no matter of one run
 	up := p.Upgrade
 	lost := slices.ContainsFunc(up.Members, func(row model.Progress) bool { return overdue(up, row) })

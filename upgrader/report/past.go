@@ -12,7 +12,9 @@ import (
 
 // PastProfile renders a run of the history in the form of the tracking profile.
 func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
-	return ProfileOf(PastView(p, up), []Action{})
+	r := PastView(p, up)
+	r.Actions = []runview.Action{}
+	return r.Profile()
 }
 
 // PastView is like View for a run of the history. Of the present it takes only the members' names, what calls a person, and

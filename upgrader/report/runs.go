@@ -73,7 +73,7 @@ func selectionOf(o model.Options) map[string]string {
 
 func recordedRun(p ledger.Picture) model.Run {
 	up := p.Upgrade
-	w := cmp.Or(Waiting(p), &WaitingFor{})
+	w := cmp.Or(Waiting(p), &runview.WaitingFor{})
 	r := runOf(up, p.Shown())
 	r.Status = up.Status()
 	r.Open = !up.Completed
@@ -87,7 +87,7 @@ func recordedRun(p ledger.Picture) model.Run {
 	return r
 }
 
-func runState(p ledger.Picture, w *WaitingFor) model.RunState {
+func runState(p ledger.Picture, w *runview.WaitingFor) model.RunState {
 	up := p.Upgrade
 	switch outcome := outcomeOf(up); {
 	case outcome != "":

@@ -24,8 +24,8 @@ func RollbackPossible(p ledger.Picture) bool {
 }
 
 // PointOf returns the point of no return of an upgrade, or nil if it has none.
-func PointOf(up *model.Upgrade) *PointOfNoReturn {
-	point := &PointOfNoReturn{Next: rollout.BeforePoint(up)}
+func PointOf(up *model.Upgrade) *runview.PointOfNoReturn {
+	point := &runview.PointOfNoReturn{Next: rollout.BeforePoint(up)}
 	for _, b := range up.Archive.Services {
 		if text := rollout.PointText(up, b.Name); text != "" {
 			point.When = append(point.When, text)
@@ -61,7 +61,7 @@ func addPasses(r *runview.Run, members map[string]model.Member, up *model.Upgrad
 	r.Service = up.Archive.Service
 	r.Passes = passesOf(up, pass.Shown(up).Pass)
 	r.FromLabel, r.ToLabel = pass.Labels(up)
-	r.Point = (*runview.PointOfNoReturn)(PointOf(up))
+	r.Point = PointOf(up)
 	r.UnstageWarning = unstageWarning(up)
 	r.ServiceBackups = up.ServiceBackups
 	if !up.Completed {
@@ -104,9 +104,9 @@ var (
 )
 
 // pointWait describes an upgrade's wait before its point of no return.
-func pointWait(p ledger.Picture) *WaitingFor {
+func pointWait(p ledger.Picture) *runview.WaitingFor {
 	up := pass.Shown(p.Upgrade)
-	w := &WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
+	w := &runview.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
 		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {
 		w.Subject = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s",

@@ -89,14 +89,14 @@ func silentAttemptText(a model.Attempt) string {
 }
 
 // attemptWait completes the wait for the job of a service's migration, which has not failed.
-func attemptWait(p ledger.Picture, w *WaitingFor, back []choice) {
+func attemptWait(p ledger.Picture, w *runview.WaitingFor, back []choice) {
 	j := p.Job
 	w.Options = append([]choice{spec.Wait, chooseLog(j.ID + " --follow")}, back...)
 	a := p.ServiceData.Barring(*j.OfService())
 	switch {
 	case a == nil:
 	case a.Silent != "":
-		w.await(runview.Operator, silentAttemptText(*a))
+		w.Await(runview.Operator, silentAttemptText(*a))
 		w.Since, w.Why = j.Migration.Told, silentAttemptText(*a)
 		w.Options = append([]choice{
 			spec.Advise("bring " + a.Host + " back: the upgrade then continues, unless a restart has ended the migration"),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -25,13 +26,13 @@ func SoaksUntil(up *model.Upgrade) string {
 }
 
 // soakWait describes the wait of a soaking upgrade.
-func soakWait(p ledger.Picture) *WaitingFor {
+func soakWait(p ledger.Picture) *runview.WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
 	if why := cmp.Or(BoundText(p), outage.Irreversible(p.Upgrade, p.Members)); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}
-	return &WaitingFor{
+	return &runview.WaitingFor{
 		Subject: fmt.Sprintf("the end of the soak of %s: %s", rollout.Span(up.Options.Soak), back),
 		Since:   up.Since, Until: SoaksUntil(up), Then: then,
 		Options: []choice{spec.Wait, choose.Complete, choose.Rollback},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/schedule"
@@ -14,7 +15,7 @@ import (
 
 // addStartHolds adds the blackouts and the alerts that would refuse the start which w offers. The offered command
 // then has the flags that it needs.
-func addStartHolds(p ledger.Picture, w *WaitingFor) {
+func addStartHolds(p ledger.Picture, w *runview.WaitingFor) {
 	up := p.Upgrade
 	start := kind.Command(up, "start")
 	i := slices.IndexFunc(w.Options, func(c choice) bool { return strings.HasPrefix(c.Command, start) })
@@ -40,7 +41,7 @@ func addStartHolds(p ledger.Picture, w *WaitingFor) {
 }
 
 // addScheduleHolds adds the blackouts that will hold the first turn of a scheduled start. Alerts may end before it.
-func addScheduleHolds(p ledger.Picture, w *WaitingFor) {
+func addScheduleHolds(p ledger.Picture, w *runview.WaitingFor) {
 	s := p.Upgrade.Schedule
 	_, at, err := schedule.HourOf(s, time.Now())
 	if err != nil {

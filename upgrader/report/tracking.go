@@ -19,11 +19,10 @@ import (
 
 // Profile renders the upgrade record as the tracking profile: the profile from which users and Digital
 // Rebar's clients read an upgrade's state.
-func Profile(p ledger.Picture) model.Profile { return ProfileOf(View(p), nil) }
+func Profile(p ledger.Picture) model.Profile { return View(p).Profile() }
 
 // View returns the params of the tracking profile. Package status adds those that need more than the records.
 func View(p ledger.Picture) runview.Run {
-	p = p.Whole()
 	r := recordedView(p)
 	r.Issues = Issues(p)
 	r.NeedsOperator = NeedsPerson(p)
@@ -81,7 +80,7 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 		_, r.RollbackStep = working(p, "")
 	}
 	r.RollbackWarning = rollbackWarning(up)
-	r.WaitingFor = (*runview.WaitingFor)(Waiting(p))
+	r.WaitingFor = Waiting(p)
 	r.Causes = causesOf(p)
 }
 
@@ -123,7 +122,7 @@ func addRequests(r *runview.Run, p ledger.Picture) {
 		r.StagingAwaits = stagingAwaits(p)
 	}
 	if s := up.Schedule; s != nil {
-		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: runview.PastOptions(optionsOf(s.Options, p.Members))}
+		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: optionsOf(s.Options, p.Members)}
 	}
 }
 

@@ -59,30 +59,21 @@ func working(p ledger.Picture, whole string) (api, state string) {
 
 // Waiting describes an upgrade's current wait and the operator's choices. It returns nil if nothing is left
 // to wait for.
-func Waiting(p ledger.Picture) *WaitingFor {
-	w := waitOf(p.Whole())
+func Waiting(p ledger.Picture) *runview.WaitingFor {
+	w := waitOf(p)
 	if w != nil {
-		(*runview.WaitingFor)(w).Render()
+		w.Render()
 	}
 	return w
 }
 
-// await replaces the party and the subject of a wait.
-func (w *WaitingFor) await(party runview.Party, subject string) {
-	w.For = party
-	w.Subject = subject
-}
-
-// whom returns the party and the subject, for the text of a wait that contains this one.
-func (w *WaitingFor) whom() string { return (*runview.WaitingFor)(w).Whom("the operator") }
-
 // waitOf returns the parts of the current wait, or nil.
-func waitOf(p ledger.Picture) *WaitingFor {
+func waitOf(p ledger.Picture) *runview.WaitingFor {
 	up, choose := p.Upgrade, kind.ChoicesOf(p.Upgrade)
-	var w *WaitingFor
+	var w *runview.WaitingFor
 	switch up.Phase {
 	case model.PhaseStaged:
-		w = &WaitingFor{For: runview.Operator, Since: up.Since,
+		w = &runview.WaitingFor{For: runview.Operator, Since: up.Since,
 			Options: []choice{offer("theseus system upgrade start", ""), chooseUnstage}}
 		if p.Cluster.FailedBefore(up.Archive) != "" {
 			w.Options[0] = chooseForce
@@ -104,12 +95,12 @@ func waitOf(p ledger.Picture) *WaitingFor {
 		w.Options = outageChoices(p)
 	}
 	if p.NoLeader != "" { // without a leader, no request works and no wait times out
-		return &WaitingFor{Subject: "a leader", Why: p.NoLeader, Options: []choice{
+		return &runview.WaitingFor{Subject: "a leader", Why: p.NoLeader, Options: []choice{
 			spec.Advise("start the members that are down: a running upgrade then continues automatically"),
 			offer("theseus system ha peers", "shows which members answer")}}
 	}
 	if up.Schedule != nil {
-		w.await("", schedule.Text(up.Schedule, time.Now()))
+		w.Await("", schedule.Text(up.Schedule, time.Now()))
 		w.Options = []choice{spec.Wait, offer("theseus system upgrade cancel", "the package stays staged"), chooseUnstage}
 		addScheduleHolds(p, w)
 	}
@@ -121,13 +112,13 @@ func waitOf(p ledger.Picture) *WaitingFor {
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
 		return undoWait(p)
 	case up.Stop:
-		w.await("", "the current step to end, then the "+Noun(up)+" is deleted (stop was requested); now: "+w.whom())
+		w.Await("", "the current step to end, then the "+Noun(up)+" is deleted (stop was requested); now: "+w.Whom("the operator"))
 		w.Options = append([]choice{spec.Wait}, giveUpChoices(p)...)
 	case up.Paused == nil && wayBackCauses(p) != nil: // the run's package lists are frozen, so a restored old version does not count
 		accept := offer(kind.Command(up, "resume")+" --ignore "+model.IgnoreUndo, "go on without that way back, on all hosts")
 		w.Options = append([]choice{accept, choose.Stop}, overdueChoices(p)...)
 	case up.Rollback != "":
-		w.await("", "the current step to end, then every member is reverted (asked by "+up.Rollback+"); now: "+w.whom())
+		w.Await("", "the current step to end, then every member is reverted (asked by "+up.Rollback+"); now: "+w.Whom("the operator"))
 		w.Options = []choice{spec.Wait, choose.Stop}
 		if up.Phase == model.PhaseFinished {
 			w.Options = w.Options[:1]
@@ -143,9 +134,9 @@ func waitOf(p ledger.Picture) *WaitingFor {
 }
 
 // runWait describes the wait of a running upgrade.
-func runWait(p ledger.Picture) *WaitingFor {
+func runWait(p ledger.Picture) *runview.WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &WaitingFor{Since: waitBegan(up),
+	w := &runview.WaitingFor{Since: waitBegan(up),
 		Options: []choice{spec.Wait, offer(kind.Command(up, "pause"), choosePause.Effect), choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
@@ -167,7 +158,7 @@ func runWait(p ledger.Picture) *WaitingFor {
 		rest = stopRollbackChoices(up)
 	}
 	if up.Paused != nil && row == nil {
-		w.await(runview.Operator, "paused by "+up.Paused.By)
+		w.Await(runview.Operator, "paused by "+up.Paused.By)
 		w.Since = up.Paused.Since
 		w.Options = append([]choice{resume}, rest...)
 		return w
@@ -272,9 +263,9 @@ func settledStep(t *model.Turn) model.Step {
 func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // failedWait describes the wait of a failed upgrade.
-func failedWait(p ledger.Picture) *WaitingFor {
+func failedWait(p ledger.Picture) *runview.WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &WaitingFor{For: runview.Operator, Since: up.Since, Options: []choice{chooseStart}}
+	w := &runview.WaitingFor{For: runview.Operator, Since: up.Since, Options: []choice{chooseStart}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
 		w.For = runview.Nobody
 	}
@@ -295,17 +286,16 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	}
 	w.Options = slices.Concat(first, w.Options, []choice{choose.Discard})
 	if row := rollout.TurnOf(up); row != nil {
-		w.await("", rollingWait(p))
+		w.Await("", rollingWait(p))
 		w.Since = waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
-		w.await("", names+" to be reverted, when every other member is up")
+		w.Await("", names+" to be reverted, when every other member is up")
 	}
 	return w
 }
 
 // RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.
 func RanTarget(p ledger.Picture) bool {
-	p = p.Whole()
 	return slices.ContainsFunc(p.Upgrade.Members, func(r model.Progress) bool {
 		m := p.Members[r.ID]
 		u := kind.UnitOf(p.Upgrade, r, m)
@@ -315,35 +305,35 @@ func RanTarget(p ledger.Picture) bool {
 
 // finishedWait describes the wait of a finished upgrade. It returns nil once the upgrade is completed and has
 // no job.
-func finishedWait(p ledger.Picture) *WaitingFor {
+func finishedWait(p ledger.Picture) *runview.WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	late := BehindTarget(p)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
 	case up.Completed && up.Job != "":
-		w := &WaitingFor{Since: up.Since, Options: []choice{spec.Wait}}
+		w := &runview.WaitingFor{Since: up.Since, Options: []choice{spec.Wait}}
 		migrationWait(p, w)
 		return w
 	case up.Completed:
 		return nil
 	case up.Finalizing():
-		return &WaitingFor{Subject: "the finalize command of " + pass.Unfinalized(p.Upgrade) + ", before completion",
+		return &runview.WaitingFor{Subject: "the finalize command of " + pass.Unfinalized(p.Upgrade) + ", before completion",
 			Since: up.Since, Confirming: true, Options: []choice{spec.Wait}}
 	case up.Paused != nil && len(data) > 0:
-		return &WaitingFor{For: runview.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, data),
+		return &runview.WaitingFor{For: runview.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, data),
 			Since: up.Paused.Since, Options: []choice{chooseResume, choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
-		w := &WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
+		w := &runview.WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
 		migrationWait(p, w)
 		return w
 	case late == "" && up.Options.Mode == model.ModeBackground:
-		return &WaitingFor{For: runview.Operator, Subject: "the data is migrated, and the upgrade can be completed",
+		return &runview.WaitingFor{For: runview.Operator, Subject: "the data is migrated, and the upgrade can be completed",
 			Since: up.Since, Options: []choice{choose.Complete, choose.Rollback}}
 	case up.Paused != nil:
-		return &WaitingFor{For: runview.Operator, Subject: "completion is paused by " + up.Paused.By,
+		return &runview.WaitingFor{For: runview.Operator, Subject: "completion is paused by " + up.Paused.By,
 			Since: up.Paused.Since, Options: []choice{offer(kind.Command(up, "resume"), ""), choose.Complete, choose.Rollback}}
 	case late == "" && up.Options.Hold:
-		return &WaitingFor{For: runview.Operator, Subject: "completion is on hold", Since: up.Since,
+		return &runview.WaitingFor{For: runview.Operator, Subject: "completion is on hold", Since: up.Since,
 			Options: []choice{choose.Complete, choose.Rollback}}
 	}
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
@@ -351,11 +341,11 @@ func finishedWait(p ledger.Picture) *WaitingFor {
 	}
 	without := offer("theseus system upgrade complete --without NAME", "it cannot be rolled back any more")
 	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
-		return &WaitingFor{Subject: "every instance to be healthy, before completion: " + why, Since: up.Since,
+		return &runview.WaitingFor{Subject: "every instance to be healthy, before completion: " + why, Since: up.Since,
 			Confirming: true, Options: []choice{spec.Wait, without, choose.Rollback}}
 	}
 	if CompletesNext(p, up) {
-		return &WaitingFor{Subject: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster,
+		return &runview.WaitingFor{Subject: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster,
 			Options: []choice{spec.Wait}}
 	}
 	what := late + " on " + up.Archive.Version
@@ -365,7 +355,7 @@ func finishedWait(p ledger.Picture) *WaitingFor {
 	if rollout.Soaking(up) {
 		what += "; and the end of the soak, at " + SoaksUntil(up)
 	}
-	w := &WaitingFor{Subject: "completion: " + what, Since: up.Since,
+	w := &runview.WaitingFor{Subject: "completion: " + what, Since: up.Since,
 		Options: append(catchUpChoices(p), offer("theseus system ha remove NAME", ""))}
 	if len(data) == 0 { // completing without a member is impossible while migrations are pending
 		without.Effect += ", and the member is upgraded as soon as it is up"

@@ -58,8 +58,9 @@ func TestAwaited_ByPhase(t *testing.T) {
 	})
 }
 
-func TestIsUnkept_OnlyLostBinary(t *testing.T) {
-	if !IsUnkept(Unkept(errors.New("missing"))) || IsUnkept("the disk is full") {
-		t.Error("IsUnkept does not match exactly the issues of Unkept")
+func TestLostBinary_FromIssues(t *testing.T) {
+	lost := func(issue string) bool { return LostBinary(model.Member{Issues: []string{issue}}) != "" }
+	if !lost(Unkept(errors.New("missing"))) || lost("the disk is full") {
+		t.Error("LostBinary does not match exactly the issues of Unkept")
 	}
 }

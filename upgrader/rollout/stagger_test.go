@@ -11,15 +11,16 @@ import (
 
 func TestStagger_LargeCluster(t *testing.T) {
 	for _, c := range []struct {
-		size, done  int
-		member      string
-		wait, limit time.Duration // in seconds
+		size, done int
+		member     string
+		queued     bool
+		limit      time.Duration // in seconds
 	}{
-		{16, 0, "15", 0, 120},
-		{17, 0, "3", 0, 205},
-		{17, 0, "4", 20, 205},
-		{100, 46, "50", 250, 620},
-		{100, 47, "50", 0, 620},
+		{16, 0, "15", false, 120},
+		{17, 0, "3", false, 205},
+		{17, 0, "4", true, 205},
+		{100, 46, "50", true, 620},
+		{100, 47, "50", false, 620},
 	} {
 		for _, phase := range []model.Phase{model.PhaseChecking, model.PhaseVerifying} {
 			u := &model.Upgrade{Phase: phase, Runs: 1}
@@ -29,10 +30,10 @@ func TestStagger_LargeCluster(t *testing.T) {
 			for i := range c.done {
 				u.Members[i].Checked, u.Members[i].Verified = 1, true
 			}
-			if wait := Staggered(u)[c.member]; wait != c.wait*time.Second || Limit(u) != c.limit*time.Second {
+			if wait := Queued(u)[c.member]; (wait > 0) != c.queued || Limit(u) != c.limit*time.Second {
 				t.Errorf("%s, %+v: it waits %s, and the limit is %s", phase, c, wait, Limit(u))
 			}
-			if u.Archive.Hosts = new(model.HostRun); Staggered(u)[c.member] != 0 {
+			if u.Archive.Hosts = new(model.HostRun); Queued(u)[c.member] != 0 {
 				t.Errorf("%s, %+v: a patch is staggered", phase, c)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -46,7 +47,7 @@ type Config struct {
 	Cluster  Cluster
 	Comparer Comparer
 	// Actions returns the operations that an operator can request now.
-	Actions func(ledger.Picture) []report.Action
+	Actions func(ledger.Picture) []runview.Action
 	// Notifications returns the problems with sending notifications.
 	Notifications func(ledger.Records) ([]string, error)
 	// Instances returns the last probes of the services on this member's host. It may be nil.
@@ -177,9 +178,9 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 	if run.ExpectedEnd, err = r.expected(p); err != nil {
 		return model.Profile{}, err
 	}
-	actions := append([]report.Action{}, r.Actions(p)...)
-	run.Confirm = report.States(p, actions)
-	profile := report.ProfileOf(run, actions)
+	run.Actions = append([]runview.Action{}, r.Actions(p)...)
+	run.Confirm = report.States(p, run.Actions)
+	profile := run.Profile()
 	if len(p.Upgrade.Archive.Migrations) == 0 {
 		return profile, nil
 	}

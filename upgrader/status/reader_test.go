@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -36,7 +37,7 @@ func readerAfter(t *testing.T, more ...fsm.Command) *Reader {
 		}
 	}
 	return New(Config{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
-		Cluster: fakeCluster{}, Actions: func(ledger.Picture) []report.Action { return nil }})
+		Cluster: fakeCluster{}, Actions: func(ledger.Picture) []runview.Action { return nil }})
 }
 
 func TestIssues_RootNotes(t *testing.T) {

@@ -22,7 +22,7 @@ func updatesOf(names ...string) (all []model.PackageChange) {
 // turnOf starts a run, and takes n1 into the installation of w. It returns the command that would end the turn.
 func (c *cluster) turnOf(order model.HostRun, w model.HostWork) fsm.TurnStep {
 	c.t.Helper()
-	c.ok(c.Start(c.t.Context(), order, nil, "eve"))
+	c.ok(c.tryStart(c.t.Context(), order, nil, "eve"))
 	c.claim()
 	id := c.picture().Upgrade.ID
 	w.After.ID = "boot"
@@ -105,7 +105,7 @@ func TestLevel9_BarredVersionsStayOut(t *testing.T) {
 func TestRunUndo_ReplacesRun(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		undo := func(id string) error {
-			return c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, nil, "eve")
+			return c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, nil, "eve")
 		}
 		c.refused(undo("other"), model.NotFound, "there is no run")
 		c.refused(undo(c.failTurn(model.HostWork{})), model.Refused, "nothing to undo")
@@ -151,7 +151,7 @@ func TestRunUndo_EndsTurnThatWaits(t *testing.T) {
 		inCluster(t, fsm.Level, func(c *cluster) {
 			id := c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Stage: stage}).ID
 			c.must(fsm.OpUpgradeWait, fsm.UpgradeWait{ID: id, Wait: model.Wait{For: "n1", Why: "n1 waits for the other hosts"}})
-			err := c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: id}, nil, "eve")
+			err := c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: id}, nil, "eve")
 			if ended := c.picture().ByID(id) == nil; ended != ends {
 				t.Errorf("in the stage %s, the patch has ended: %v (%v)", stage, ended, err)
 			}
@@ -197,7 +197,7 @@ func TestRunUndo_HoldsUpSchedule(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		end := c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}})
 		c.must(fsm.OpTurnStep, end)
-		c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, []byte(`{"on": "n1"}`), "eve"))
+		c.ok(c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, []byte(`{"on": "n1"}`), "eve"))
 		if forAll.earlierPatch(c.picture()) == nil {
 			t.Error("a schedule would start beside the undo")
 		}

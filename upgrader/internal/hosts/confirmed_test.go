@@ -38,9 +38,9 @@ func TestStart_ConfirmedPlan(t *testing.T) {
 
 		early := seePlan()
 		hosts.updates = append(hosts.updates, model.PackageChange{Name: "curl", From: "7", To: "8"})
-		c.refused(c.Start(early, order, nil, "ann"), model.Conflict, "the plan has changed")
+		c.refused(c.tryStart(early, order, nil, "ann"), model.Conflict, "the plan has changed")
 
-		c.ok(c.Start(seePlan(), order, nil, "ann"))
+		c.ok(c.tryStart(seePlan(), order, nil, "ann"))
 		if got := c.picture().Upgrade.Archive.Confirmed.Versions; !slices.Equal(got, []string{"curl=8", "jq=2"}) {
 			t.Errorf("the run may install %q", got)
 		}

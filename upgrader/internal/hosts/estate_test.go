@@ -58,7 +58,7 @@ func TestStart_BadSelection(t *testing.T) {
 			`{"first":"n1,n2,n3"}`:                 "none would follow",
 			`{"first":"n1","on":"env=production"}`: "--on must include them",
 		} {
-			if err := c.Start(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
+			if err := c.tryStart(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", options, err, want)
 			}
 		}
@@ -86,7 +86,7 @@ func TestEstate_RefusedAtLevel8(t *testing.T) {
 	inCluster(t, 8, func(c *cluster) {
 		for i, err := range []error{
 			c.Label(t.Context(), []string{"n1"}, model.Labels{"a": "b"}, nil),
-			c.Start(t.Context(), patch, []byte(`{"on":"n1"}`), "eve"),
+			c.tryStart(t.Context(), patch, []byte(`{"on":"n1"}`), "eve"),
 			c.Enter(t.Context(), "n1", model.MaintenanceRequest{Reason: "x", Beside: true}, "eve"),
 			c.SetSchedule(t.Context(), model.PatchSchedule{Name: "weekly", Window: "02:00-05:00"}, "eve"),
 		} {
@@ -102,10 +102,10 @@ func TestStart_ChangedCluster(t *testing.T) {
 		m := c.picture().Members["2"]
 		m.Services = []model.Instance{{Service: "db", Cluster: "b", FormerCluster: "a"}}
 		c.must(fsm.OpMemberReport, fsm.MemberReport{Member: m})
-		if err := c.Start(t.Context(), patch, nil, "eve"); err == nil || !strings.Contains(err.Error(), `was in the cluster "a"`) {
+		if err := c.tryStart(t.Context(), patch, nil, "eve"); err == nil || !strings.Contains(err.Error(), `was in the cluster "a"`) {
 			t.Errorf("got %v", err)
 		}
-		c.ok(c.Start(t.Context(), patch, []byte(`{"ignore":["cluster"]}`), "eve"))
+		c.ok(c.tryStart(t.Context(), patch, []byte(`{"ignore":["cluster"]}`), "eve"))
 		if in := c.picture().Members["2"].Services[0]; in.FormerCluster != "" {
 			t.Errorf("the accepted change is still open: %+v", in)
 		}
@@ -141,8 +141,8 @@ func TestSchedules_EachForItsHosts(t *testing.T) {
 
 func TestStart_TwoAtOnce(t *testing.T) {
 	labelled(t, func(c *cluster) {
-		c.meanwhile = func() { c.ok(c.Start(t.Context(), patch, []byte(`{"on":"n1"}`), "eve")) }
-		c.ok(c.Start(t.Context(), patch, []byte(`{"on":"n2"}`), "eve"))
+		c.meanwhile = func() { c.ok(c.tryStart(t.Context(), patch, []byte(`{"on":"n1"}`), "eve")) }
+		c.ok(c.tryStart(t.Context(), patch, []byte(`{"on":"n2"}`), "eve"))
 		if runs := c.picture().Runs(); len(runs) != 2 {
 			t.Errorf("%d runs have started", len(runs))
 		}

@@ -81,7 +81,7 @@ func TestBlackout_StartByHand(t *testing.T) {
 
 func TestBlackout_HeldRunBarsNothing(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		c.ok(c.Start(t.Context(), anyPatch, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), anyPatch, nil, "eve"))
 		c.move(model.PhaseRolling)
 		c.blackout("", "3d")
 		c.wantFinding(anyPatch, `{"ignore": ["blackout"]}`, "")
@@ -155,7 +155,7 @@ func TestAlerts_AcceptOnlyPresentSeries(t *testing.T) {
 			t.Fatalf("got %+v, %v", status, err)
 		}
 		c.wantFinding(anyPatch, "", "alerts")
-		c.ok(c.Start(t.Context(), anyPatch, []byte(`{"ignore": ["alerts"]}`), "eve"))
+		c.ok(c.tryStart(t.Context(), anyPatch, []byte(`{"ignore": ["alerts"]}`), "eve"))
 		c.move(model.PhaseRolling)
 		if got := fmt.Sprint(c.picture().Upgrade.Options.Alerts); !strings.Contains(got, "shop: old") {
 			t.Errorf("the receipt could not name the accepted series: %s", got)

@@ -137,7 +137,7 @@ var (
 func TestHostRequests_RefusedBelowLevel8(t *testing.T) {
 	inCluster(t, 7, func(c *cluster) {
 		ctx := t.Context()
-		for _, err := range []error{c.Start(ctx, patch, nil, "eve"), c.Enter(ctx, "n1", newDisk, "eve"), c.Exit(ctx, "n1"), c.GiveUp(ctx, "n1", "eve"),
+		for _, err := range []error{c.tryStart(ctx, patch, nil, "eve"), c.Enter(ctx, "n1", newDisk, "eve"), c.Exit(ctx, "n1"), c.GiveUp(ctx, "n1", "eve"),
 			c.SetSchedule(ctx, model.PatchSchedule{Window: "02:00-05:00"}, "eve"), c.RemoveSchedule(ctx, "eve")} {
 			c.refused(err, model.Refused, "protocol level 7")
 		}
@@ -150,10 +150,10 @@ func TestRestartOthers_NeedsLevel9(t *testing.T) {
 	inCluster(t, 8, func(c *cluster) {
 		_, err := c.Plan(t.Context(), order, nil)
 		c.refused(err, model.Refused, "--restart-others needs protocol level 9")
-		c.refused(c.Start(t.Context(), order, nil, "eve"), model.Refused, "--restart-others needs protocol level 9")
+		c.refused(c.tryStart(t.Context(), order, nil, "eve"), model.Refused, "--restart-others needs protocol level 9")
 	})
 	inCluster(t, 9, func(c *cluster) {
-		c.ok(c.Start(t.Context(), order, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), order, nil, "eve"))
 		if !c.picture().Upgrade.Archive.Hosts.RestartOthers {
 			t.Error("the option is not on record")
 		}
@@ -173,12 +173,12 @@ func TestStart_BadInput(t *testing.T) {
 			`{"maxUnavailable":"2"}`:         "has --parallel",
 			`{"ignore":["no-such-finding"]}`: "no-such-finding",
 		} {
-			if err := c.Start(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
+			if err := c.tryStart(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", options, err, want)
 			}
 		}
 		for _, name := range []string{"n9", ""} {
-			c.refused(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n1", name}}, nil, "eve"), model.NotFound, "there is no host")
+			c.refused(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n1", name}}, nil, "eve"), model.NotFound, "there is no host")
 		}
 		if up := c.picture().Upgrade; up != nil {
 			t.Errorf("a run has started: %+v", up)
@@ -188,12 +188,12 @@ func TestStart_BadInput(t *testing.T) {
 
 func TestStart_NamedHosts(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n2", "2"}}, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n2", "2"}}, nil, "eve"))
 		up := c.picture().Upgrade
 		if len(up.Members) != 1 || up.Members[0].ID != "2" || !strings.Contains(up.Transcript[0], ", only n2") {
 			t.Errorf("got %+v", up)
 		}
-		c.refused(c.Start(t.Context(), patch, nil, "eve"), model.Conflict, "the reboot of the hosts is on record")
+		c.refused(c.tryStart(t.Context(), patch, nil, "eve"), model.Conflict, "the reboot of the hosts is on record")
 	})
 }
 
@@ -234,7 +234,7 @@ func TestEnter_Repeated(t *testing.T) {
 		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Stop: true}, "eve"), model.Refused, "does not stop the services")
 		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude, --ignore or --beside")
 		c.refused(c.Enter(ctx, "n2", newDisk, "eve"), model.Conflict, "`theseus host maintenance exit n1` ends it")
-		c.refused(c.Start(ctx, patch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
+		c.refused(c.tryStart(ctx, patch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
 		c.ok(c.Exit(ctx, "n1"))
 		c.ok(c.Exit(ctx, "n1"))
 		c.ok(c.Enter(ctx, "n2", newDisk, "eve"))
@@ -282,7 +282,7 @@ func TestEnter_DuringOtherWork(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.restarting = []model.Finding{{Name: "restart", Severity: model.Hard, What: "the members are being restarted"}}
 		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "being restarted")
-		c.ok(c.Start(t.Context(), patch, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), patch, nil, "eve"))
 		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "the patch of the hosts is in progress")
 	})
 }
@@ -291,7 +291,7 @@ func TestList_States(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		want := func(states ...string) {
 			t.Helper()
-			all, err := c.List(t.Context())
+			all, err := c.ListOn(t.Context(), "", false)
 			c.ok(err)
 			for i, h := range all {
 				if !strings.HasPrefix(h.State, states[i]) || states[i] == "" && h.State != "" {
@@ -303,7 +303,7 @@ func TestList_States(t *testing.T) {
 			}
 		}
 		want("", "unhealthy: db", "")
-		c.ok(c.Start(t.Context(), patch, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), patch, nil, "eve"))
 		c.claim()
 		want("has claimed its turn (", "waits: n1 has the turn", "waits: n1 has the turn")
 		c.ok(c.GiveUp(t.Context(), "n1", "eve"))
@@ -343,17 +343,17 @@ func TestList_StatesAfterBakeTime(t *testing.T) {
 func TestStart_OfflinePatchNeedsStagedDebs(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		ctx, offline := t.Context(), model.HostRun{Patch: true, Offline: true, Reboot: model.RebootNever}
-		c.refused(c.Start(ctx, offline, nil, "eve"), model.NotFound, "no package of debs is staged")
+		c.refused(c.tryStart(ctx, offline, nil, "eve"), model.NotFound, "no package of debs is staged")
 
 		debs := model.Archive{Digest: strings.Repeat("ab", 32), Size: 7, Hosts: &model.HostRun{Patch: true, Offline: true, Reboot: model.RebootIfNeeded}}
 		c.must(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: debs}})
 		c.must(fsm.OpStageCommit, fsm.StageCommit{ID: "s", Upgrade: model.Upgrade{ID: "s", Archive: debs, Phase: model.PhaseStaged}})
-		c.refused(c.Start(ctx, model.HostRun{Patch: true, Offline: true, Security: true}, nil, "eve"), model.Malformed, "security")
-		c.refused(c.Start(ctx, patch, nil, "eve"), model.Conflict, "is on record (staged)")
-		if err := c.Start(target.With(ctx, "sha256:"+strings.Repeat("cd", 32)), offline, nil, "eve"); err == nil {
+		c.refused(c.tryStart(ctx, model.HostRun{Patch: true, Offline: true, Security: true}, nil, "eve"), model.Malformed, "security")
+		c.refused(c.tryStart(ctx, patch, nil, "eve"), model.Conflict, "is on record (staged)")
+		if err := c.tryStart(target.With(ctx, "sha256:"+strings.Repeat("cd", 32)), offline, nil, "eve"); err == nil {
 			t.Error("a request for another package has started this one")
 		}
-		c.ok(c.Start(target.With(ctx, "sha256:"+debs.Digest), offline, nil, "eve"))
+		c.ok(c.tryStart(target.With(ctx, "sha256:"+debs.Digest), offline, nil, "eve"))
 		if up := c.picture().Upgrade; up.Phase != model.PhaseChecking || up.Archive.Digest != debs.Digest || up.Archive.Size != 7 || up.Archive.Hosts.Reboot != model.RebootNever {
 			t.Errorf("got %+v", up)
 		}
@@ -369,7 +369,7 @@ func TestMaintenance_ServingAgain(t *testing.T) {
 			c.refused(c.Withdraw(t.Context(), "n1", old.ID), model.Conflict, "")
 			m, err := c.Maintenance("n1")
 			c.ok(err)
-			all, err := c.List(t.Context())
+			all, err := c.ListOn(t.Context(), "", false)
 			c.ok(err)
 			if (m.Step == model.MaintenanceEntered) == serving || all[0].Maintenance.Step != m.Step {
 				t.Errorf("serving %t: shown as %+v, and listed as %+v", serving, m, all[0].Maintenance)
@@ -399,4 +399,10 @@ func TestList_QuickNamesItsShortWait(t *testing.T) {
 			}
 		}
 	})
+}
+
+// tryStart is StartRun for a test that needs no ID.
+func (c *cluster) tryStart(ctx context.Context, order model.HostRun, options []byte, by string) error {
+	_, err := c.StartRun(ctx, order, options, by)
+	return err
 }

@@ -23,9 +23,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// List asks every member about its host, and returns the hosts by name.
-func (s *Service) List(ctx context.Context) ([]model.Host, error) { return s.ListOn(ctx, "", false) }
-
 // CollectReports has the hosts record their latest changes, so that Patching is right at once after a patch or an enable.
 func (s *Service) CollectReports(ctx context.Context) {
 	p, err := s.ledger().Look()
@@ -38,7 +35,8 @@ func (s *Service) CollectReports(ctx context.Context) {
 	s.Agents.CollectReports(ctx, members)
 }
 
-// ListOn is like List for the hosts that a selector matches. "" selects all. quick is as in inventory.Watcher.QuickStatuses.
+// ListOn asks the members about the hosts that a selector matches, and returns those by name. "" selects all.
+// quick is as in inventory.Watcher.QuickStatuses.
 func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error) {
 	p, err := s.ledger().Look()
 	if err != nil {

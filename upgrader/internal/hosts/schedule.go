@@ -23,10 +23,7 @@ var errNoSchedule = model.Problemf(model.NotFound, "there is no patch schedule: 
 // scheduleLimit is the number of schedules.
 const scheduleLimit = 32
 
-// Schedule returns the default patch schedule. The error is NotFound if there is none.
-func (s *Service) Schedule() (model.PatchScheduleStatus, error) { return s.NamedSchedule("") }
-
-// NamedSchedule is like Schedule for the schedule with a name.
+// NamedSchedule returns a patch schedule. The default one has the name "". The error is NotFound if there is none.
 func (s *Service) NamedSchedule(name string) (model.PatchScheduleStatus, error) {
 	all, err := s.Schedules()
 	for _, status := range all {

@@ -42,7 +42,7 @@ func TestSetSchedule_Unchanged(t *testing.T) {
 		c.ok(c.SetSchedule(t.Context(), staged, "eve"))
 		c.poll(1, 3)
 		c.ok(c.SetSchedule(t.Context(), staged, "ansible"))
-		if status, err := c.Schedule(); err != nil || status.By != "eve" {
+		if status, err := c.NamedSchedule(""); err != nil || status.By != "eve" {
 			t.Errorf("got %+v, %v", status, err)
 		}
 		up := c.picture().Upgrade

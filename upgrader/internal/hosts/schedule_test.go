@@ -48,7 +48,7 @@ func (c *cluster) wantMessages(n int, lastRefusal string) {
 	c.t.Helper()
 	box, err := fsm.Past{View: c.records.View()}.Outbox()
 	c.ok(err)
-	status, err := c.Schedule()
+	status, err := c.NamedSchedule("")
 	c.ok(err)
 	if got := status.Last.Refusal; len(box.Notices) != n || !strings.Contains(got, lastRefusal) || (got == "") != (lastRefusal == "") {
 		c.t.Errorf("%d messages, and the last refusal is %q; want %d and %q", len(box.Notices), got, n, lastRefusal)
@@ -61,7 +61,7 @@ func TestSetSchedule_BadWindow(t *testing.T) {
 			c.refused(c.SetSchedule(t.Context(), model.PatchSchedule{Window: window}, "eve"), model.Malformed, "")
 		}
 		c.ok(c.RemoveSchedule(t.Context(), "eve"))
-		_, err := c.Schedule()
+		_, err := c.NamedSchedule("")
 		c.refused(err, model.NotFound, "there is no patch schedule")
 	})
 }
@@ -152,7 +152,7 @@ func TestSchedule_Options(t *testing.T) {
 		want := model.Options{Deadline: 2 * time.Hour, Await: time.Minute, HoldAfter: 1, Window: "02:00-05:00 UTC",
 			Exclude: []string{"3"}, Ignore: []string{"quorum"}, More: map[string]string{model.OptionHealthWait: "9s"}}
 		order := model.HostRun{Patch: true, RestartOthers: true, Reboot: model.RebootNever, Scheduled: &model.ScheduledPatch{Purpose: model.PatchRegular}}
-		status, err := c.Schedule()
+		status, err := c.NamedSchedule("")
 		c.ok(err)
 		order.Scheduled.SetAt = status.Since
 		if diff := cmp.Diff(want, up.Options) + cmp.Diff(order, *up.Archive.Hosts); diff != "" {
@@ -211,7 +211,7 @@ func TestSchedule_NoRetry(t *testing.T) {
 		}},
 		"of an operator's reboot": {fsm.Level, func(c *cluster) {
 			c.failAt(2)
-			c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
+			c.ok(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
 			c.failAt(2)
 		}},
 	} {
@@ -222,7 +222,7 @@ func TestSchedule_NoRetry(t *testing.T) {
 			if before := c.poll(1, 1); c.poll(1, 4) != before {
 				t.Errorf("a retry %s", name)
 			}
-			status, err := c.Schedule()
+			status, err := c.NamedSchedule("")
 			c.ok(err)
 			stale := opening{Picture: c.picture(), Opening: fsm.Opening{Closes: status.Last.Closes}, schedule: scheduleFacts{PatchScheduleStatus: status}}
 			c.refused(c.startScheduled(t.Context(), stale, regularPatch), model.Conflict, "") // as from a leader with stale records
@@ -245,11 +245,11 @@ func TestSchedule_NoNextTimeWhileBlocked(t *testing.T) {
 	withSchedule(t, func(c *cluster) {
 		id := c.poll(1, 2)
 		c.must(fsm.OpUpgradePause, fsm.UpgradePause{ID: id, By: "eve"})
-		if s, err := c.Schedule(); err != nil || s.Next == "" || !strings.Contains(s.Waits, "is paused: see `theseus run why "+id[:12]+"`") {
+		if s, err := c.NamedSchedule(""); err != nil || s.Next == "" || !strings.Contains(s.Waits, "is paused: see `theseus run why "+id[:12]+"`") {
 			t.Errorf("paused: %+v, %v", s, err)
 		}
 		c.must(fsm.OpUpgradeResume, fsm.UpgradeRef{ID: id})
-		if s, err := c.Schedule(); err != nil || s.Next == "" || s.Waits != "" {
+		if s, err := c.NamedSchedule(""); err != nil || s.Next == "" || s.Waits != "" {
 			t.Errorf("resumed: %+v, %v", s, err)
 		}
 	})
@@ -275,10 +275,10 @@ func TestSchedule_CallsInSecondRefusedOpening(t *testing.T) {
 
 func TestSchedule_NoCallWhileAnotherRunWorks(t *testing.T) {
 	withSchedule(t, func(c *cluster) {
-		c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
 		c.poll(1, 2)
 		c.poll(2, 2)
-		s, err := c.Schedule()
+		s, err := c.NamedSchedule("")
 		c.ok(err)
 		if calls, err := c.Calls(time.Now().Add(2 * refusalPause)); err != nil || len(calls) > 0 || s.Last.Refusal == "" {
 			t.Errorf("after %+v: %v, %v", s.Last, calls, err)
@@ -291,7 +291,7 @@ func TestSetSchedule_StoresShortForms(t *testing.T) {
 		for _, bake := range []string{"1 week", "168h"} {
 			options := &model.PatchOptions{First: "n1", Bake: bake}
 			c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "weekdays 2am-5am", Options: options}, "ann"))
-			s, err := c.Schedule()
+			s, err := c.NamedSchedule("")
 			c.ok(err)
 			if s.Window != "Mon-Fri 02:00-05:00" || s.Options.Bake != "7d" {
 				t.Errorf("after %s it is stored as %q with a bake of %q", bake, s.Window, s.Options.Bake)

@@ -41,7 +41,7 @@ func TestRefusal_AcrossLevels(t *testing.T) {
 				c.wantCalls(want)
 			}
 			c.found = nil
-			status, err := c.Schedule()
+			status, err := c.NamedSchedule("")
 			c.ok(err)
 			c.ok(c.reviewRefusal(t.Context(), status, monday))
 			c.wantCalls("")

@@ -37,7 +37,7 @@ func TestList_SharedAddress(t *testing.T) {
 	} {
 		inCluster(t, fsm.Level, func(cluster *cluster) {
 			cluster.Agents = answering{cluster.Agents, map[string]inventory.Status{"1": c.n1, "2": c.n2, "3": {}}}
-			all, err := cluster.List(t.Context())
+			all, err := cluster.ListOn(t.Context(), "", false)
 			cluster.ok(err)
 			for _, h := range all {
 				want := c.fault && h.Name != "n3"

@@ -91,14 +91,8 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 	return plan, nil
 }
 
-// Start starts a patch or a reboot, with the same run options as an upgrade. It replaces a failed patch or
-// reboot of the same hosts.
-func (s *Service) Start(ctx context.Context, order model.HostRun, options []byte, by string) error {
-	_, err := s.StartRun(ctx, order, options, by)
-	return err
-}
-
-// StartRun is like Start, and returns the ID of the run.
+// StartRun starts a patch or a reboot, with the same run options as an upgrade, and returns the ID of the run. It replaces a
+// failed patch or reboot of the same hosts.
 func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error) {
 	o, err := start.Parse(options, time.Now())
 	if err != nil {

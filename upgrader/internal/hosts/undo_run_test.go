@@ -22,7 +22,7 @@ func TestRunUndo_OutlastsHistory(t *testing.T) {
 					c.must(fsm.OpClusterLevel, fsm.ClusterLevel{Before: level, Level: fsm.Level})
 				}
 			}
-			c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: target.Short(end.ID)}, nil, "eve"))
+			c.ok(c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: target.Short(end.ID)}, nil, "eve"))
 			if order := c.picture().Upgrade.Archive.Hosts; order.UndoOf != end.ID || fmt.Sprint(order.Only) != "[1]" {
 				t.Errorf("from level %d: %+v", level, order)
 			}
@@ -37,7 +37,7 @@ func TestRunUndo_Level10(t *testing.T) {
 		c.must(fsm.OpTurnStep, end)
 		c.finish()
 		c.failTurn(model.HostWork{Packages: updatesOf("b")})
-		c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, nil, "eve"))
 		c.wantEntries("[a=2 b=2]")
 	})
 }

@@ -54,7 +54,7 @@ func TestWithhold_BadInput(t *testing.T) {
 
 func TestAllow_LeavesOpenPatch(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		c.ok(c.Start(t.Context(), model.HostRun{Patch: true}, nil, "ann"))
+		c.ok(c.tryStart(t.Context(), model.HostRun{Patch: true}, nil, "ann"))
 		for _, version := range []string{"2-1", "3", "2-1"} {
 			warning, err := c.withhold("db", version, "bad")
 			if err != nil || strings.Contains(warning, "pending: 1:2-1") != (version == "3") {

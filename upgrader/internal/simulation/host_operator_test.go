@@ -40,7 +40,10 @@ func (o *operator) beginOnHosts() bool {
 }
 
 func (o *operator) startOnHosts(order model.HostRun) bool {
-	return o.request(order.Noun(), func(p *process) error { return hostControls(p).Start(p.ctx, order, o.options(), admin) })
+	return o.request(order.Noun(), func(p *process) error {
+		_, err := hostControls(p).StartRun(p.ctx, order, o.options(), admin)
+		return err
+	})
 }
 
 func (o *operator) enter(m *member) bool {

@@ -67,7 +67,7 @@ func (j *needsJudge) check() error {
 		return err
 	}
 	reader := status.New(status.Config{Records: j, Cluster: j, Comparer: j, Calls: j.calls,
-		Actions: func(ledger.Picture) []report.Action { return nil }})
+		Actions: func(ledger.Picture) []runview.Action { return nil }})
 	needed, err := j.checkRecorded(reader)
 	if err != nil {
 		return err

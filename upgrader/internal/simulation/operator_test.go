@@ -53,7 +53,11 @@ func (o *operator) begin() bool {
 		o.lastToRestart = o.leader
 		return o.restartMembers()
 	case r.kind == serviceRestart:
-		if !o.request("restart", func(p *process) error { return controls(p).Restart(p.ctx, o.services[0].Name, o.options(), admin) }) {
+		restart := func(p *process) error {
+			_, err := controls(p).StartRestart(p.ctx, o.services[0].Name, o.options(), admin)
+			return err
+		}
+		if !o.request("restart", restart) {
 			return false
 		}
 	case !o.stage(r.kind):

@@ -192,7 +192,8 @@ func (y *year) answer(call model.OperatorCall) {
 		y.archive[securityTool][latest].shows = true
 		y.command("patch", func(p *process) error {
 			order := model.HostRun{Patch: true, Security: true, Reboot: model.RebootIfNeeded}
-			return checkedHosts(p).Start(p.ctx, order, optionsOf(call.Command), admin)
+			_, err := checkedHosts(p).StartRun(p.ctx, order, optionsOf(call.Command), admin)
+			return err
 		})
 	case is("system ha remove") && y.member(last) == y.scrapped:
 		y.command("remove", func(p *process) error { return p.propose(fsm.OpMemberRemove, fsm.MemberRemove{ID: last}) })
