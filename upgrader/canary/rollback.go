@@ -35,7 +35,7 @@ func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result
 	var gone *binary.NotKeptError
 	switch {
 	case errors.As(err, &gone):
-		return trial.Result{Findings: []string{fmt.Sprintf("%s: cannot be rolled back to %s: %v", p.Self.Name, row.From, gone)}}, nil
+		return trial.Result{Findings: []string{fmt.Sprintf("cannot be rolled back to %s: %v", row.From, gone)}}, nil
 	case err != nil:
 		return t, fmt.Errorf("check that the canary can be rolled back: %w", err)
 	}
@@ -43,7 +43,7 @@ func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result
 		return t, fmt.Errorf("check that the canary can be rolled back: %w", err)
 	}
 	for i, f := range t.Findings {
-		t.Findings[i] = fmt.Sprintf("%s: cannot be rolled back to %s: %s", p.Self.Name, row.From, f)
+		t.Findings[i] = fmt.Sprintf("cannot be rolled back to %s: %s", row.From, f)
 	}
 	return t, nil
 }
@@ -53,7 +53,11 @@ func (p *Prover) answerRollback(ctx context.Context, in json.RawMessage) (any, e
 	if err != nil {
 		return nil, err
 	}
-	return p.tryKept(ctx, up)
+	t, err := p.tryKept(ctx, up)
+	for i, f := range t.Findings {
+		t.Findings[i] = p.Self.Name + ": " + f
+	}
+	return t, err
 }
 
 // Rollback has a member test that it can be rolled back. Findings mean that it cannot; an error means that

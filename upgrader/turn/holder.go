@@ -136,7 +136,7 @@ func (h *Holder) placeBinary(ctx context.Context, up *model.Upgrade, image strin
 		}
 		found, err := h.KeptReads(ctx, up)
 		if err == nil && len(found) > 0 {
-			return true, errors.New(strings.TrimPrefix(strings.Join(found, ", "), h.Self.Name+": ")) // leave out the member's name, which its row already shows
+			return true, errors.New(strings.Join(found, ", "))
 		}
 		return false, err
 	case h.Exchange.Own.Has(image):
