@@ -84,7 +84,7 @@ func agreedElsewhere(p ledger.Picture, self model.Member) bool {
 
 func (e *Examiner) check(ctx context.Context, up *model.Upgrade, agreed bool) fsm.UpgradeChecked {
 	t := e.tryUpgrade(ctx, up, agreed)
-	if t.Outgrown() {
+	if t.Outgrown {
 		e.Trials.Copy(up.ID) // start again from a fresh copy, so that the rollback's trial run has few enough commands to replay
 	} else if e.untouched(up) {
 		e.Trials.Advance(up.ID, t)

@@ -53,7 +53,7 @@ func (b *workspace) run(ctx context.Context) Result {
 	if !reports[0].Replays() {
 		return Result{Note: fmt.Sprintf("records only, no replay: the self-check of %s uses an older format", reports[0].Version)}
 	}
-	t := Result{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), outgrown: b.outgrown}
+	t := Result{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), Outgrown: b.outgrown}
 	if scenario != nil && len(t.Findings) == 0 {
 		t.Findings = b.scenarioFindings(reports[2], scenario, want)
 		if len(t.Findings) == 0 {

@@ -12,12 +12,9 @@ type Result struct {
 	Note     string        `json:"note"`     // why the run was limited, or ""
 	Took     time.Duration `json:"took"`
 
-	outgrown bool
+	// Outgrown is set if there were more commands since the staging than the trial run can replay.
+	Outgrown bool `json:"-"`
 }
-
-// Outgrown reports whether there were more commands since the staging than the trial run can
-// replay.
-func (r Result) Outgrown() bool { return r.outgrown }
 
 // Scope describes what the run tested besides reading the records.
 func (r Result) Scope() string {
