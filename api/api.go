@@ -97,7 +97,7 @@ type Deps struct {
 // Process gives access to the daemon's process state.
 type Process interface {
 	metrics.Process
-	rebar.Process
+	rebar.RebarProcess
 }
 
 // records reads this member's copy of the replicated records.
@@ -120,9 +120,9 @@ type API struct {
 	consensus consensusRoutes
 	invites   inviteRoutes
 	cas       caRoutes
-	profiles  profile.Routes
-	rebar     rebar.Routes
-	events    events.Source
+	profiles  profile.ProfileRoutes
+	rebar     rebar.RebarRoutes
+	events    events.EventSource
 	changed   func() <-chan struct{} // closed when the records change
 	jobs      jobRoutes
 	keys      keyRoutes
@@ -174,11 +174,11 @@ func (a *API) SetReady(d Deps) {
 	a.invites = inviteRoutes{records: d.Store, cluster: d.Cluster, acting: a.access.Acting, refused: a.access.Refused}
 	a.cas = caRoutes{d.Cluster}
 	a.tracked = trackingRoutes{status: d.Status, runs: d.Runs, store: d.Store, standing: d.Cluster}
-	a.profiles = profile.New(profile.Config{Records: d.Store, Write: a.access.Write, Opened: a.access.Opened, Tracking: d.Status.Profile, TrackingPage: a.tracked.page})
+	a.profiles = profile.NewProfileRoutes(profile.ProfileConfig{Records: d.Store, Write: a.access.Write, Opened: a.access.Opened, Tracking: d.Status.Profile, TrackingPage: a.tracked.page})
 	a.changed = d.Store.Changed
-	a.events = events.Source{Records: d.Store, Kinds: a.followed(d), Write: a.access.Write, Opened: a.access.Opened,
+	a.events = events.EventSource{Records: d.Store, Kinds: a.followed(d), Write: a.access.Write, Opened: a.access.Opened,
 		Committed: func() uint64 { return d.Cluster.State().Committed }, ReadIndex: d.Cluster.ReadIndex}
-	a.rebar = rebar.Routes{Config: rebar.Config{Kinds: []listing.Kind{kindOfJobs(), profile.Kind(), kindOfUsers()}, Runner: d.Jobs, Process: d.Process}}
+	a.rebar = rebar.RebarRoutes{RebarConfig: rebar.RebarConfig{Kinds: []listing.ListKind{kindOfJobs(), profile.Kind(), kindOfUsers()}, Runner: d.Jobs, Process: d.Process}}
 	a.jobs = jobRoutes{jobs: d.Jobs, changed: d.Store.Changed}
 	a.keys = keyRoutes{keys: d.Keys, access: a.access, records: d.Store}
 	a.uploads = uploadRoutes{uploads: d.Uploads, staging: d.Control}

@@ -19,7 +19,7 @@ type backupScheduleRoutes struct {
 }
 
 func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error) {
-	status, err := fsm.Find(a.records, backupschedule.Status, time.Now())
+	status, err := fsm.Find(a.records, backupschedule.ScheduleStatus, time.Now())
 	return http.StatusOK, shownBackupSchedule{status, fsm.BackupScheduleState(status.BackupSchedule).String()}, err
 }
 
@@ -28,7 +28,7 @@ func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, er
 	if err := rest.ReadStrict(r, &requested); err != nil {
 		return 0, nil, err
 	}
-	schedule, err := backupschedule.Normalize(requested)
+	schedule, err := backupschedule.NormalizeSchedule(requested)
 	if err != nil {
 		return 0, nil, model.Problemf(model.Malformed, "%v", err).About("backups", "schedule")
 	}

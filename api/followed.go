@@ -13,13 +13,13 @@ import (
 
 // followed returns the kinds of object that have events. An event shows an object as its API route does, and needs
 // the same role.
-func (a *API) followed(d Deps) []events.Kind {
-	return []events.Kind{
+func (a *API) followed(d Deps) []events.EventKind {
+	return []events.EventKind{
 		{List: profile.Kind(), Path: rest.Root + "/profiles", Needs: viewer, Object: a.profileOf},
-		{List: listing.Of[followedMember]("members", "ConsensusID"), Path: rest.Root + "/system/consensus/peers", Needs: viewer, Object: func(id string) (any, error) { return memberOf(d.Store, id) }},
+		{List: listing.ListKindOf[followedMember]("members", "ConsensusID"), Path: rest.Root + "/system/consensus/peers", Needs: viewer, Object: func(id string) (any, error) { return memberOf(d.Store, id) }},
 		{List: kindOfJobs(), Path: rest.Root + "/jobs", Needs: viewer, Object: func(id string) (any, error) { return jobOf(d.Jobs, id) }},
 		{List: kindOfUsers(), Path: rest.Root + "/users", Needs: admin, Object: func(name string) (any, error) { return a.users.account(name) }},
-		{List: listing.Of[fsm.Line](fsm.KindTranscript, ""), Path: rest.Root + "/system/upgrade/status", Needs: viewer},
+		{List: listing.ListKindOf[fsm.Line](fsm.KindTranscript, ""), Path: rest.Root + "/system/upgrade/status", Needs: viewer},
 	}
 }
 

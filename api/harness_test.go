@@ -52,8 +52,8 @@ const (
 
 // Limits of a profile and of the profile list.
 const (
-	paramLimit = model.ProfileLimit / 2 // bytes of a value
-	listPiece  = 1 << 20                // bytes that are sent at once
+	apiParamLimit = model.ProfileLimit / 2 // bytes of a value
+	apiListPiece  = 1 << 20                // bytes that are sent at once
 )
 
 // soloCluster is a one-member cluster that applies proposals directly, without Raft.
@@ -150,11 +150,11 @@ func (c *soloCluster) CAs(context.Context) ([]model.CA, error) {
 }
 func (c *soloCluster) RotateCA(context.Context) error { return c.ask("rotate the CA") }
 func (c *soloCluster) RetireCA(context.Context) error { return c.ask("retire the CA") }
-func (c *soloCluster) Enrol(_ context.Context, r join.Request) (join.Answer, error) {
+func (c *soloCluster) Enrol(_ context.Context, r join.JoinRequest) (join.JoinAnswer, error) {
 	if r.CSR == "" {
-		return join.Answer{}, model.Problemf(model.Malformed, "join: there is no CSR")
+		return join.JoinAnswer{}, model.Problemf(model.Malformed, "join: there is no CSR")
 	}
-	return join.Answer{ClusterID: "c1", Peers: []join.Peer{}}, c.ask("enrol " + r.ID + " with " + r.Token)
+	return join.JoinAnswer{ClusterID: "c1", Peers: []join.JoinPeer{}}, c.ask("enrol " + r.ID + " with " + r.Token)
 }
 
 // joiner is the body of a join request whose token is "tk".
@@ -459,7 +459,7 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 }
 
 func (m *member) deps() Deps {
-	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
+	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.NewKeys(trust.TrustConfig{Records: m.cluster.store}), Process: process{},
 		Withholder: m.hosts, Patching: m.hosts, Updates: m.hosts, Steering: m.hosts, Guards: m.hosts, Setup: m.hosts,
 		Services: oneService{}, Clients: oneService{}, Calls: oneService{},
 		Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
@@ -606,7 +606,7 @@ var (
 	_ Control  = (*control.Service)(nil)
 	_ Checker  = (*readiness.Checker)(nil)
 	_ Verifier = (*verify.Verifier)(nil)
-	_ Absence  = (*absence.Judge)(nil)
+	_ Absence  = (*absence.StopJudge)(nil)
 	_ Uploads  = (*upload.Receiver)(nil)
-	_ Status   = (*status.Reader)(nil)
+	_ Status   = (*status.Status)(nil)
 )

@@ -56,7 +56,7 @@ type hostRoutes struct {
 func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
-	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
+	r.Get(hosts, a.list(viewer, listing.ListKindOf[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
 	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
 	r.Get(hosts+"/status", a.read(viewer, h.status))
 	r.Get(hosts+"/updates", a.read(viewer, h.pendingUpdates).Asks("package").ThatIsCostly())

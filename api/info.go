@@ -89,7 +89,7 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 		if err != nil {
 			return err
 		}
-		issues, err := backupschedule.Issues(v)
+		issues, err := backupschedule.ScheduleIssues(v)
 		gaps, gapsErr := gapIssues(v)
 		i.Errors = append(append(i.Errors, issues...), gaps...)
 		return errors.Join(err, gapsErr)

@@ -15,7 +15,7 @@ import (
 type Jobs interface {
 	Jobs() ([]model.Job, error)
 	Job(id string) (model.Job, error)
-	rebar.Runner
+	rebar.ActionRunner
 	Cancel(ctx context.Context, id, by string) (model.Job, error)
 	Pause(ctx context.Context, id, by string) (model.Job, error)
 	Resume(ctx context.Context, id, by string) (model.Job, error)

@@ -28,7 +28,7 @@ func newKey(t *testing.T) staging.Key {
 }
 
 // listBody returns a request body with a key list signed by signers.
-func listBody(t *testing.T, l keylist.List, signers ...staging.Key) string {
+func listBody(t *testing.T, l keylist.KeyList, signers ...staging.Key) string {
 	t.Helper()
 	text, err := l.Text()
 	if err != nil {
@@ -45,8 +45,8 @@ func listBody(t *testing.T, l keylist.List, signers ...staging.Key) string {
 	return string(raw)
 }
 
-func trusting(name string, key staging.Key) keylist.List {
-	return keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: name, Key: key.Public()}}}
+func trusting(name string, key staging.Key) keylist.KeyList {
+	return keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: name, Key: key.Public()}}}
 }
 
 // Every request here is made by an admin.
@@ -59,7 +59,7 @@ func TestKeys_AdminCannotSetUnsignedList(t *testing.T) {
 	m := memberTrusting(t, own, "1.0.0")
 	stage := func(key staging.Key, says string) {
 		t.Helper()
-		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", buildstamp.Text("theseusd", "1.1.0")), 422, "")
+		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", buildstamp.StampText("theseusd", "1.1.0")), 422, "")
 		if !strings.Contains(w.Body.String(), says) {
 			t.Errorf("staged: %s, want %s", w.Body, says)
 		}
@@ -81,7 +81,7 @@ func TestKeys_AdminCannotSetUnsignedList(t *testing.T) {
 	if err := json.Unmarshal(m.want(t, "GET", keysPath, "", 200, "").Body.Bytes(), &now); err != nil {
 		t.Fatal(err)
 	}
-	next, err := keylist.After(now.List)
+	next, err := keylist.KeyListAfter(now.List)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,7 +74,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	err = a.write(r, is, old)
-	return http.StatusOK, receiverResponse{Name: is.Name, Place: post.Place(is), Events: append([]string{}, is.Events...), Secret: made}, err
+	return http.StatusOK, receiverResponse{Name: is.Name, Place: post.ReceiverPlace(is), Events: append([]string{}, is.Events...), Secret: made}, err
 }
 
 // complete checks a receiver, and gives a webhook without a secret the old one. If there is none, it makes one.
@@ -100,7 +100,7 @@ func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Re
 			is.Secret = made
 		}
 	}
-	if err := post.Check(is); err != nil {
+	if err := post.CheckReceiver(is); err != nil {
 		return is, "", model.Problemf(model.Refused, "%v", err).About("notifications", is.Name)
 	}
 	return is, made, nil

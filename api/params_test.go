@@ -16,7 +16,7 @@ func TestParams_ConcurrentSizeLimit(t *testing.T) {
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"p1"}`, 201, "")
 	var all sync.WaitGroup
 	for i := range 16 {
-		all.Go(func() { m.do("POST", fmt.Sprint("/api/v3/profiles/p1/params/k", i), text(paramLimit/2)) })
+		all.Go(func() { m.do("POST", fmt.Sprint("/api/v3/profiles/p1/params/k", i), text(apiParamLimit/2)) })
 	}
 	all.Wait()
 	if n := m.do("GET", "/api/v3/profiles/p1", "").Body.Len(); n > model.ProfileLimit+1 || n < model.ProfileLimit/2 {

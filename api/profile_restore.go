@@ -59,7 +59,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 }
 
 // read verifies the stored backup that the request names, or else the one in its body.
-func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s profilerestore.Selection, err error) {
+func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s profilerestore.RestoreSelection, err error) {
 	name, stored, err := rest.QueryValue(r, "backup")
 	switch {
 	case err != nil:
@@ -72,12 +72,12 @@ func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s profiler
 			return s, err
 		}
 		defer file.Close()
-		return profilerestore.Read(file, names)
+		return profilerestore.ReadRestore(file, names)
 	}
 	body, err := openUpload(r)
 	if err != nil {
 		return s, err
 	}
-	s, err = profilerestore.Read(body, names)
+	s, err = profilerestore.ReadRestore(body, names)
 	return s, body.explain(err)
 }

@@ -31,7 +31,7 @@ type runRoutes struct {
 	page    runPage
 }
 
-func kindOfRuns() listing.Kind { return listing.Of[model.Run]("runs", "ID") }
+func kindOfRuns() listing.ListKind { return listing.ListKindOf[model.Run]("runs", "ID") }
 
 func (a *API) routeRuns() {
 	const runs = rest.Root + "/runs"

@@ -21,8 +21,8 @@ type quiet struct{ ledger.Proposer }
 func (quiet) Differ() map[string]string { return nil }
 func (quiet) Voters() []string          { return []string{"m1"} }
 
-func (quiet) Obstacles(_ context.Context, p ledger.Picture, o start.Request, _ readiness.Extent) (model.Options, []model.Finding, error) {
-	options, found := start.Against(p, nil, o)
+func (quiet) Obstacles(_ context.Context, p ledger.Picture, o start.StartRequest, _ readiness.Extent) (model.Options, []model.Finding, error) {
+	options, found := start.CheckAgainstRecords(p, nil, o)
 	return options, found, nil
 }
 
@@ -31,7 +31,7 @@ func memberWithRuns(t *testing.T) *member {
 	m := newMemberFor(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level}, "admin")
 	c := control.New(control.Config{Records: m.cluster.store, Cluster: quiet{m.cluster}, Checker: quiet{},
 		Deleted: func(context.Context) error { return nil }})
-	reader := status.New(status.Config{Records: m.cluster.store, Cluster: m.cluster, Comparer: quiet{}, Actions: c.Actions})
+	reader := status.NewStatus(status.StatusConfig{Records: m.cluster.store, Cluster: m.cluster, Comparer: quiet{}, Actions: c.Actions})
 	d := m.deps()
 	d.Status, d.Runs = reader, reader
 	d.Control, d.RunControl = c, c

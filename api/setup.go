@@ -157,7 +157,7 @@ func (a *setupRoutes) planBackups(r *http.Request, plan *estatefile.Plan, want *
 		Limit: 1,
 		Check: func(old *model.BackupSchedule, s model.BackupSchedule) (model.BackupSchedule, error) {
 			s.Keep = cmp.Or(s.Keep, backupschedule.DefaultKeep)
-			s, err := backupschedule.Normalize(s)
+			s, err := backupschedule.NormalizeSchedule(s)
 			if err != nil {
 				return s, model.Problemf(model.Malformed, "%v", err)
 			}
@@ -209,7 +209,7 @@ func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want
 			is, made, err := a.receivers.complete(receiver(s), keys[s.Name])
 			if made != "" {
 				plan.Warn(model.SectionReceivers, s.Name, "it gets a new key, which is not shown: give a secret-file if "+
-					post.Place(is)+" verifies signatures")
+					post.ReceiverPlace(is)+" verifies signatures")
 			}
 			s.Secret = is.Secret
 			return s, err

@@ -30,19 +30,19 @@ func TestProfile_SizeLimits(t *testing.T) {
 		}
 	}
 	const large = "param k: its value has 524289 bytes as JSON, over the limit of 524288"
-	value := text(paramLimit + 1)
+	value := text(apiParamLimit + 1)
 	refused("POST", params+"/k", value, large)
 	refused("POST", params, `{"k":`+value+`}`, large)
 	refused("PUT", "/api/v3/profiles/p1", `{"Params":{"k":`+value+`}}`, large)
 	refused("POST", "/api/v3/profiles", `{"Name":"p2","Params":{"k":`+value+`}}`, large)
 	refused("PATCH", "/api/v3/profiles", `{"Changes":[{"Profile":"p1","Key":"k","Now":`+value+`}]}`, large)
 
-	m.want(t, "POST", params+"/k", text(paramLimit), 200, "")
+	m.want(t, "POST", params+"/k", text(apiParamLimit), 200, "")
 	full := fmt.Sprintf("bytes as JSON, over the limit of %d", model.ProfileLimit)
-	refused("POST", params+"/l", text(paramLimit), full)
-	refused("PATCH", "/api/v3/profiles", `{"Changes":[{"Profile":"p1","Key":"l","Now":`+text(paramLimit)+`}]}`, full)
+	refused("POST", params+"/l", text(apiParamLimit), full)
+	refused("PATCH", "/api/v3/profiles", `{"Changes":[{"Profile":"p1","Key":"l","Now":`+text(apiParamLimit)+`}]}`, full)
 	m.want(t, "POST", params+"/k", "1", 200, "")
-	m.want(t, "POST", params+"/l", text(paramLimit), 200, "")
+	m.want(t, "POST", params+"/l", text(apiParamLimit), 200, "")
 }
 
 // The profile predates the limit.
@@ -77,7 +77,7 @@ func TestProfiles_LongListWrittenInChunks(t *testing.T) {
 	var names []string
 	for i := range 20 {
 		name := fmt.Sprintf("%c%02d", 'p'+i/10*5, i) // names that sort before and after the tracking profile
-		p := model.Profile{Name: name, Params: map[string]any{"k": strings.Repeat("x", listPiece/4)}}
+		p := model.Profile{Name: name, Params: map[string]any{"k": strings.Repeat("x", apiListPiece/4)}}
 		must(t, m.cluster, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: p})
 		if names = append(names, name); i == 9 {
 			names = append(names, model.TrackingProfile)
@@ -105,7 +105,7 @@ func TestProfiles_LongListWrittenInChunks(t *testing.T) {
 		if n := w.Header().Get("X-DRP-LIST-FILTER-COUNT"); n != fmt.Sprint(len(want)) {
 			t.Errorf("%s: it says %s profiles, and has %d", path, n, len(want))
 		}
-		if w.largest > 2*listPiece {
+		if w.largest > 2*apiListPiece {
 			t.Errorf("%s: %d bytes at once", path, w.largest)
 		}
 	}

@@ -117,28 +117,28 @@ type bundledAudit struct {
 }
 
 // parts lists the cluster-wide state that a bundle may contain. Add nothing that holds profiles or secrets.
-func (a *supportRoutes) parts(unrecorded error) []support.Part {
+func (a *supportRoutes) parts(unrecorded error) []support.BundlePart {
 	d := a.deps
-	return []support.Part{
-		support.JSON("info", "cluster version, leader and issues", local(a.info)),
-		support.JSON("peers", "members with their roles and versions", d.Cluster.Peers),
-		support.JSON("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
-		support.JSON("runs", "status and transcript of each open run", local(a.openRuns)),
-		support.JSON("history", "past upgrades", viewed(d.Store, report.History)),
-		support.JSON("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
-		support.JSON("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
-		support.JSON("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
-		support.JSON("services", "services with version, health and drift on each host", d.Services.List),
-		support.JSON("hosts", "hosts with their updates, needs and maintenance", a.hosts),
-		support.JSON("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
-		support.JSON("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
-		support.JSON("features", "features, with the reason for each that is off", local(d.Status.Features)),
-		support.JSON("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
-		support.JSON("backups", "names and locations of backups", d.Backups.List),
-		support.JSON("backup-schedule", "the backup schedule and its results", viewed(d.Store, (*fsm.View).ScheduledBackups)),
-		support.JSON("troubles", "open troubles outside of upgrades", viewed(d.Store, (*fsm.View).Troubles)),
-		support.JSON("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
-		support.JSON("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
+	return []support.BundlePart{
+		support.JSONPart("info", "cluster version, leader and issues", local(a.info)),
+		support.JSONPart("peers", "members with their roles and versions", d.Cluster.Peers),
+		support.JSONPart("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
+		support.JSONPart("runs", "status and transcript of each open run", local(a.openRuns)),
+		support.JSONPart("history", "past upgrades", viewed(d.Store, report.History)),
+		support.JSONPart("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
+		support.JSONPart("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
+		support.JSONPart("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
+		support.JSONPart("services", "services with version, health and drift on each host", d.Services.List),
+		support.JSONPart("hosts", "hosts with their updates, needs and maintenance", a.hosts),
+		support.JSONPart("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
+		support.JSONPart("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
+		support.JSONPart("features", "features, with the reason for each that is off", local(d.Status.Features)),
+		support.JSONPart("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
+		support.JSONPart("backups", "names and locations of backups", d.Backups.List),
+		support.JSONPart("backup-schedule", "the backup schedule and its results", viewed(d.Store, (*fsm.View).ScheduledBackups)),
+		support.JSONPart("troubles", "open troubles outside of upgrades", viewed(d.Store, (*fsm.View).Troubles)),
+		support.JSONPart("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
+		support.JSONPart("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
 			if unrecorded != nil {
 				b.Unrecorded = unrecorded.Error()
 			}

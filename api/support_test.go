@@ -38,8 +38,8 @@ func (m *member) collector() *support.Collector {
 	slog.New(tail).Info("first")
 	slog.New(tail).Warn("second", "error", "login failed with hunter2-known")
 	slog.New(tail).Info("third")
-	return support.New(support.Config{Self: model.Member{ID: "m1", Name: "n1"}, Cluster: loopback{}, Records: m.cluster.store, Tail: tail,
-		Report: func() support.Report { return support.Report{} }, Secrets: func() []string { return []string{"hunter2-known"} }})
+	return support.NewCollector(support.SupportConfig{Self: model.Member{ID: "m1", Name: "n1"}, Cluster: loopback{}, Records: m.cluster.store, Tail: tail,
+		Report: func() support.MemberReport { return support.MemberReport{} }, Secrets: func() []string { return []string{"hunter2-known"} }})
 }
 
 func TestMemberLog_Query(t *testing.T) {
@@ -96,7 +96,7 @@ func TestSupportBundle_Hosts(t *testing.T) {
 			break
 		}
 		text, _ := io.ReadAll(archive) // a short read fails the comparison
-		files[strings.TrimPrefix(file.Name, support.Folder)] = string(text)
+		files[strings.TrimPrefix(file.Name, support.BundleFolder)] = string(text)
 	}
 	for file, want := range map[string]string{"hosts.json": `"libssl3"`, "patch-schedule.json": "Sun 02:00-05:00"} {
 		if !strings.Contains(files[file], want) {

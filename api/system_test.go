@@ -17,16 +17,16 @@ import (
 
 func TestStage_Returns201IfNewAnd200IfAlreadyStaged(t *testing.T) {
 	m := readyMember(t)
-	const stage = "/api/v3/system/upgrade/stage"
+	const stagePath = "/api/v3/system/upgrade/stage"
 	m.upgrader.came = upload.NewlyStaged
-	m.want(t, "POST", stage, "bytes", 201, `{"Path":"sha256:00","Size":5}`)
+	m.want(t, "POST", stagePath, "bytes", 201, `{"Path":"sha256:00","Size":5}`)
 	if string(m.upgrader.got) != "bytes" || m.upgrader.by != "admin" {
 		t.Errorf("got %q by %q", m.upgrader.got, m.upgrader.by)
 	}
 	m.upgrader.came = upload.AlreadyStaged
-	m.want(t, "POST", stage, "bytes", 200, "")
+	m.want(t, "POST", stagePath, "bytes", 200, "")
 	m.upgrader.err = &model.Problem{Kind: model.Refused, Messages: []string{"n2: too small", "n3: no binary"}}
-	m.want(t, "POST", stage, "bytes", 422, `{"Model":"system","Key":"upgrade/stage","Type":"ValidationError","Messages":["n2: too small","n3: no binary"],"Code":422}`)
+	m.want(t, "POST", stagePath, "bytes", 422, `{"Model":"system","Key":"upgrade/stage","Type":"ValidationError","Messages":["n2: too small","n3: no binary"],"Code":422}`)
 }
 
 func TestUnstage_ImmediateOrDeferred(t *testing.T) {

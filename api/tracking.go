@@ -101,7 +101,7 @@ func (a *trackingRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // ofNamedRun calls a route of the profiles so that the tracking profile shows the run that the request names.
-func (a *API) ofNamedRun(route func(*profile.Routes, http.Header, *http.Request) (int, any, error)) rest.Handler {
+func (a *API) ofNamedRun(route func(*profile.ProfileRoutes, http.Header, *http.Request) (int, any, error)) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		name, err := namedRun(r)
 		if err != nil {

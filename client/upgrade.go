@@ -128,12 +128,12 @@ func (o RunOptions) body() any {
 	body := map[string]any{}
 	for name, value := range o.values() {
 		_, inMore := o.More[name]
-		switch option := runoption.Named(name); {
+		switch opt := runoption.Named(name); {
 		case inMore:
 			body["more"] = o.More
-		case option.Type == runoption.List:
+		case opt.Type == runoption.List:
 			body[name] = value
-		case option.Type == runoption.Switch, option.Type == runoption.Number:
+		case opt.Type == runoption.Switch, opt.Type == runoption.Number:
 			body[name] = json.RawMessage(value[0])
 		default:
 			body[name] = value[0]

@@ -74,7 +74,7 @@ func (n *Node) RevokeJoinToken(ctx context.Context, name string) error {
 }
 
 // Enrol issues a cluster certificate to a joiner with a valid token.
-func (n *Node) Enrol(ctx context.Context, r join.Request) (join.Answer, error) {
+func (n *Node) Enrol(ctx context.Context, r join.JoinRequest) (join.JoinAnswer, error) {
 	return n.members.Enrol(ctx, r)
 }
 

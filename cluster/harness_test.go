@@ -160,7 +160,7 @@ func (m *member) serveAPI() {
 		return
 	}
 	m.api = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var q join.Request
+		var q join.JoinRequest
 		status := http.StatusOK
 		err := json.NewDecoder(r.Body).Decode(&q)
 		var answer any

@@ -158,7 +158,7 @@ func TestJoin_AllowedDuringSoak(t *testing.T) {
 	for by, wantErr := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
 		h := newCluster(t, 1)
 		h.withUpgrade(model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{Soak: time.Hour}, Rollback: by})
-		err := h.members[0].store.View(membership.Frozen)
+		err := h.members[0].store.View(membership.MembershipFrozen)
 		if wantErr == "" && err != nil || wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)) {
 			t.Errorf("rollback requested by %q: got %v, want %q", by, err, wantErr)
 		}
@@ -375,7 +375,7 @@ func TestJoinToken_HashedAndExpiring(t *testing.T) {
 	if left := time.Until(expires); left > 2*time.Hour || left < time.Hour {
 		t.Errorf("the token expires in %s", left)
 	}
-	_, secret, err := join.SplitToken(token)
+	_, secret, err := join.SplitJoinToken(token)
 	must(t, err)
 	files, err := filepath.Glob(h.members[0].dir + "/raft-wal/*")
 	must(t, err)
@@ -402,7 +402,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 	token, _, err := through.node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
 	earlier := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var q join.Request
+		var q join.JoinRequest
 		err := json.NewDecoder(r.Body).Decode(&q)
 		answer, refused := through.node.Enrol(r.Context(), q)
 		if err != nil || refused != nil || answer.Level != fsm.Level {

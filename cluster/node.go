@@ -27,10 +27,10 @@ type Node struct {
 	calls   *port.Calls
 	raft    *consensus.Raft
 	health  *health.Health
-	commits *commit.Client
+	commits *commit.Committer
 	members *membership.Members
 	cas     *authority.Authority
-	clock   *clock.Watch
+	clock   *clock.ClockWatch
 
 	lifetime context.Context // cancelled by Close
 	cancel   context.CancelFunc
@@ -90,13 +90,13 @@ func start(c Config, b startup) (*Node, error) {
 func (n *Node) connect(b startup) {
 	c, self := n.Config, n.Self
 	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
-	n.health = health.New(health.Config{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
+	n.health = health.New(health.HealthConfig{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
 	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
-	n.commits = commit.New(commit.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
-	n.cas = authority.New(authority.Config{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
-	n.members = membership.New(membership.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
+	n.commits = commit.NewCommitter(commit.CommitConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
+	n.cas = authority.NewAuthority(authority.AuthorityConfig{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
+	n.members = membership.NewMembers(membership.MembershipConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
 		Store: c.Store, Self: self, MayJoin: c.MayJoin, Entrust: n.cas.Entrust, Log: c.Log})
-	n.clock = &clock.Watch{Config: clock.Config{Keys: c.Keys, Raft: n.raft, Store: c.Store, Self: self.ID, Log: c.Log}}
+	n.clock = &clock.ClockWatch{ClockConfig: clock.ClockConfig{Keys: c.Keys, Raft: n.raft, Store: c.Store, Self: self.ID, Log: c.Log}}
 }
 
 // Park stops accepting members' connections but leaves the listener open, so that the kernel queues

@@ -21,7 +21,7 @@ func (m *member) restart() {
 	if m.node != nil {
 		m.stop()
 	}
-	must(m.t, recovery.Skip(m.dir, m.log))
+	must(m.t, recovery.SkipEntry(m.dir, m.log))
 	m.start(Config{})
 }
 
@@ -173,7 +173,7 @@ func TestSkipEntry_RequiresMatchingDigest(t *testing.T) {
 	other := fsm.EntryDigest([]byte("another"))
 	for index, word := range map[uint64]string{applied.Index: "has applied it", applied.Index + 1: "the digest of that entry is"} {
 		must(t, datadir.AskToSkip(m.dir, datadir.LogEntry{Index: index, Digest: other}))
-		if err := recovery.Skip(m.dir, m.log); err == nil || !strings.Contains(err.Error(), word) {
+		if err := recovery.SkipEntry(m.dir, m.log); err == nil || !strings.Contains(err.Error(), word) {
 			t.Errorf("entry %d: %v", index, err)
 		}
 	}

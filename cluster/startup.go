@@ -25,10 +25,10 @@ var errLost = errors.New("open the cluster member: this data directory belongs t
 
 // startup describes a member's state when it starts.
 type startup struct {
-	first   bool        // the member creates a new cluster
-	joining bool        // the member has yet to be added
-	peers   []join.Peer // the members to send the join request to
-	removed bool        // an earlier process learned that the member was removed
+	first   bool            // the member creates a new cluster
+	joining bool            // the member has yet to be added
+	peers   []join.JoinPeer // the members to send the join request to
+	removed bool            // an earlier process learned that the member was removed
 }
 
 // prepare sets up the state that Raft needs before it starts.
@@ -82,12 +82,12 @@ func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
 }
 
 // enrol obtains this member's certificate, and stores the peers to ask next.
-func (c Config) enrol(ctx context.Context) ([]join.Peer, error) {
+func (c Config) enrol(ctx context.Context) ([]join.JoinPeer, error) {
 	csr, err := c.Keys.Request(c.Self.ID)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := join.Enrol(ctx, *c.Join, join.NewRequest(c.Self, c.Join.Token, csr), c.Log)
+	answer, err := join.Enrol(ctx, *c.Join, join.NewJoinRequest(c.Self, c.Join.Token, csr), c.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (n *Node) finishStartup(ctx context.Context, b startup) error {
 
 // joinCluster asks the members to add this one. It returns once the member has the cluster record and, unless
 // it is an observer, a vote. If the join is refused and earlier data was set aside, the join is abandoned.
-func (n *Node) joinCluster(ctx context.Context, peers []join.Peer) error {
+func (n *Node) joinCluster(ctx context.Context, peers []join.JoinPeer) error {
 	ctx, cancel := context.WithTimeout(ctx, membership.JoinLimit)
 	defer cancel()
 	err := membership.Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log, MaxVoters: n.MaxVoters}.Join(ctx, peers)
@@ -136,7 +136,7 @@ func (n *Node) joinCluster(ctx context.Context, peers []join.Peer) error {
 	if err == nil {
 		return datadir.EndJoining(n.Dir)
 	}
-	if join.Refused(err) {
+	if join.JoinRefused(err) {
 		err = errors.Join(err, datadir.GiveUpJoining(n.Dir))
 	}
 	return err
@@ -170,8 +170,8 @@ func (n *Node) awaitRecord(ctx context.Context) error {
 // keyLookup returns the function that this member uses to authenticate others. Until protocol level 6 has
 // recorded all keys, a certificate from the cluster's CA suffices. A joiner has no records, and relies on the
 // keys or the certificate from its enrolment.
-func (c Config) keyLookup(peers []join.Peer) pki.Known {
-	joinsByKeys := slices.ContainsFunc(peers, func(p join.Peer) bool { return p.Key != "" })
+func (c Config) keyLookup(peers []join.JoinPeer) pki.Known {
+	joinsByKeys := slices.ContainsFunc(peers, func(p join.JoinPeer) bool { return p.Key != "" })
 	return func(id string) (key string, ca bool) {
 		err := c.Store.View(func(v *fsm.View) (err error) {
 			if key, err = fsm.Key(v, id); err != nil || key != "" {

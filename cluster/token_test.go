@@ -56,7 +56,7 @@ func TestJoinToken_LimitsAuditEntries(t *testing.T) {
 	m := h.add("n2")
 	csr, err := h.members[0].keys.Request(m.self.ID)
 	must(t, err)
-	ask := join.NewRequest(m.self, token, csr)
+	ask := join.NewJoinRequest(m.self, token, csr)
 	refused := 0
 	for i := range 20 {
 		if i%2 == 0 {
@@ -92,7 +92,7 @@ func TestJoinToken_Revoked(t *testing.T) {
 	member, late := h.add("n3"), h.add("n4")
 	member.open(Config{Join: &j})
 	h.enrolOnly(late, token)
-	_, secret, err := join.SplitToken(token)
+	_, secret, err := join.SplitJoinToken(token)
 	must(t, err)
 	name := model.JoinToken{Hash: join.HashSecret(secret)}.Name()
 
@@ -118,7 +118,7 @@ func TestJoinToken_ExpiresWithCA(t *testing.T) {
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)
-	_, secret, err := join.SplitToken(token)
+	_, secret, err := join.SplitJoinToken(token)
 	must(t, err)
 	must(t, n.RotateCA(h.ctx()))
 	must(t, n.RetireCA(h.ctx()))
@@ -152,7 +152,7 @@ func TestJoinToken_NoUseLimitAtPreviousLevel(t *testing.T) {
 // expire makes a join token expire immediately.
 func (h *harness) expire(token string) {
 	h.t.Helper()
-	_, secret, err := join.SplitToken(token)
+	_, secret, err := join.SplitJoinToken(token)
 	must(h.t, err)
 	a, err := h.leader().node.Propose(h.ctx(), fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: model.JoinToken{
 		Hash: join.HashSecret(secret), Expires: "2001-01-01T00:00:00Z", Uses: 9}, Before: "2000-01-01T00:00:00Z"}))

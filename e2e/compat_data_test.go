@@ -87,7 +87,7 @@ func storedIn(t *testing.T, c *lab.Cluster, m *lab.Member) stored {
 	ctx := testContext(t)
 	s := stored{backup: filepath.Join(t.TempDir(), "backup"), records: map[string]string{}, lists: map[string][]string{}}
 	must[string](t)(c.CLI(ctx, m, "backup", "create", "--to", s.backup))
-	_, err := backupfile.Read(bytes.NewReader(must[[]byte](t)(os.ReadFile(s.backup))), func(_ model.BackupHeader, r backupfile.Record) error {
+	_, err := backupfile.ReadBackup(bytes.NewReader(must[[]byte](t)(os.ReadFile(s.backup))), func(_ model.BackupHeader, r backupfile.Record) error {
 		if r.Bucket == backupfile.Users || r.Bucket == backupfile.Profiles && bytes.HasPrefix(r.Key, []byte("kept")) {
 			s.records[r.Bucket+"/"+string(r.Key)] = string(r.Value)
 		}

@@ -48,7 +48,7 @@ func writeFixtures(t *testing.T, r released.Release, c *lab.Cluster, phase model
 		check(t, os.WriteFile(fixture(r, name), packed.Bytes(), 0o644))
 	}
 	args := append([]string{"self-check", "--records", unpacked(t, fixture(r, db)), "--"}, m.Flags()...)
-	var report selfcheck.Report
+	var report selfcheck.SelfCheckReport
 	check(t, json.Unmarshal([]byte(must[string](t)(lab.Output(testContext(t), "", nil, m.Binary(), args...))), &report))
 	check(t, os.WriteFile(fixture(r, string(phase)+".digest"), []byte(report.Digest+"\n"), 0o644))
 }
@@ -73,7 +73,7 @@ func TestRelease_Fixtures(t *testing.T) {
 			checkRecordsFixture(t, r, model.PhaseStaged)
 
 			whole := false
-			found, err := backupfile.Read(bytes.NewReader(must[[]byte](t)(os.ReadFile(unpacked(t, fixture(r, "backup.gz"))))), func(_ model.BackupHeader, record backupfile.Record) error {
+			found, err := backupfile.ReadBackup(bytes.NewReader(must[[]byte](t)(os.ReadFile(unpacked(t, fixture(r, "backup.gz"))))), func(_ model.BackupHeader, record backupfile.Record) error {
 				whole = whole || bytes.Contains(record.Value, []byte(largestParam(r)))
 				return nil
 			})

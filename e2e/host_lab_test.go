@@ -230,7 +230,7 @@ func (l hostLab) receipt() model.Receipt {
 	signed := awaitAnswer(l, history+"/"+last.ID+"/receipt", func(model.SignedReceipt) bool { return true })
 	l.theseus(0, "system upgrade receipt "+last.ID)
 	ca := must[[]byte](l.t)(os.ReadFile(l.shared("ca.pem")))
-	return must[model.Receipt](l.t)(receiptfile.Verify(signed, ca))
+	return must[model.Receipt](l.t)(receiptfile.VerifyReceipt(signed, ca))
 }
 
 // wantVersions checks a package's version on each host.

@@ -181,7 +181,7 @@ func numberedSteps(t *testing.T, name string) map[int]string {
 // A cluster without a version refuses upgrades until its members are restarted with a versioned binary.
 func TestUnversionedCluster(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, lab.Build{Version: buildstamp.None}) })
+	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, lab.Build{Version: buildstamp.NoVersion}) })
 	ctx, m := testContext(t), c.Members[0]
 	if !strings.Contains(m.LogTail(100), "this build has no version") {
 		t.Error("the member does not say that it has no version")

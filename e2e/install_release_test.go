@@ -71,7 +71,7 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	bin := t.TempDir()
 	// Scripts with the programs' version stamps replace the programs, which would take minutes to compress.
 	for _, name := range []string{"theseus", "theseusd"} {
-		script := "#!/bin/sh\n# " + buildstamp.Text(name, v100.Version) + "\nexec " + binaries(t, v100) + "/" + name + " \"$@\"\n"
+		script := "#!/bin/sh\n# " + buildstamp.StampText(name, v100.Version) + "\nexec " + binaries(t, v100) + "/" + name + " \"$@\"\n"
 		script += strings.Repeat("# filler\n", 1000)
 		check(t, localrun.WriteProgram(filepath.Join(bin, name), strings.NewReader(script)))
 	}

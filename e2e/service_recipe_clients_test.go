@@ -13,10 +13,10 @@ import (
 )
 
 // wantClients runs the client checks once, and compares "STEP: RESULT" of each.
-func (in *recipeInstance) wantClients(want ...string) clientcheck.List {
+func (in *recipeInstance) wantClients(want ...string) clientcheck.CheckList {
 	in.t.Helper()
-	var checks clientcheck.List
-	out := in.sh(recipes.Call + in.service.Name + " " + clientcheck.Command)
+	var checks clientcheck.CheckList
+	out := in.sh(recipes.Call + in.service.Name + " " + clientcheck.CheckCommand)
 	check(in.t, json.Unmarshal([]byte(out), &checks))
 	var got []string
 	for _, c := range checks {
@@ -39,7 +39,7 @@ func TestRecipeClients_PostgreSQL(t *testing.T) {
 	in.start(postgresServer + " -h " + recipeHost + " -c ssl=on -c ssl_cert_file=$DIR/cert -c ssl_key_file=$DIR/key")
 	in.succeeds(manifest.Healthy)
 	const secure, begun = "TLS: passed", "the start of a login: passed"
-	stranger := clientcheck.Report{Checks: in.wantClients(secure, begun, "a login with a query: untried")}
+	stranger := clientcheck.CheckReport{Checks: in.wantClients(secure, begun, "a login with a query: untried")}
 	wantWords(t, stranger.Notes()[0], "add CLIENT_USER=NAME and CLIENT_PASSWORD=PASSWORD to /etc/theseus/services/postgresql.env")
 	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret").wantClients(secure, begun, "a login with a query: passed", "a write: passed")
 	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=wrong").wantClients(secure, begun, "a login with a query: refused", "a write: refused")
@@ -51,7 +51,7 @@ func TestRecipeClients_PostgreSQL(t *testing.T) {
 }
 
 // wantWrite runs the client checks of a PostgreSQL without TLS, and returns that of the write.
-func (in *recipeInstance) wantWrite(result string) clientcheck.Check {
+func (in *recipeInstance) wantWrite(result string) clientcheck.ClientCheck {
 	in.t.Helper()
 	client := in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret")
 	checks := client.wantClients("TLS: failed", "the start of a login: passed", "a login with a query: passed", "a write: "+result)
@@ -176,8 +176,8 @@ func TestRecipeClients_Nginx(t *testing.T) {
 
 func (in *recipeInstance) lastCrash() string {
 	in.t.Helper()
-	var checks clientcheck.List
-	check(in.t, json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+clientcheck.Command)), &checks))
+	var checks clientcheck.CheckList
+	check(in.t, json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+clientcheck.CheckCommand)), &checks))
 	return checks[0].LastCrash
 }
 

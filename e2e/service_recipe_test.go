@@ -43,8 +43,8 @@ type recipeInstance struct {
 	launch  *recipes.Launch // if not nil, what a unit would tell the recipe
 }
 
-func newRecipeInstance(t *testing.T, recipe, service string, env ...string) *recipeInstance {
-	services := must[manifest.Source](t)(manifest.ParseSource(must[[]byte](t)(recipes.Text(recipe)), "")).Services
+func newRecipeInstance(t *testing.T, name, service string, env ...string) *recipeInstance {
+	services := must[manifest.Source](t)(manifest.ParseSource(must[[]byte](t)(recipes.Text(name)), "")).Services
 	in := &recipeInstance{t: t, dir: must[string](t)(os.MkdirTemp(after.Dir, service))}
 	in.service = services[slices.IndexFunc(services, func(s manifest.Service) bool { return s.Name == service })]
 	if os.Geteuid() == 0 {

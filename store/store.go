@@ -85,7 +85,7 @@ func (s *Store) open(dir string) (err error) {
 	s.formats = &formats{log: s.log, slog: s.slog}
 	_ = s.view(func(tx *bolt.Tx) error { s.formats.refresh(tx); return nil })
 	s.formats.use()
-	if err := fault.Serve(s.current.update); err != nil {
+	if err := fault.FaultyServe(s.current.update); err != nil {
 		return err
 	}
 	return s.retryStopped()

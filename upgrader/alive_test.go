@@ -18,7 +18,7 @@ func (e *fakePulse) Leaving(time.Duration) error { return nil }
 func TestHeartbeat_NotTriggeredByRequests(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
 	e := &fakePulse{}
-	u.loop = health.NewLoop(e)
+	u.loop = health.NewLoopClock(e)
 	if err := u.propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil {
 		t.Fatal(err)
 	}

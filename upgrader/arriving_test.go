@@ -24,7 +24,7 @@ func buildPackage(t *testing.T, version string, format archivefile.Format, key *
 	dir := t.TempDir()
 	filling := make([]byte, 1<<20)
 	rand.NewChaCha8([32]byte{}).Read(filling)
-	if err := os.WriteFile(filepath.Join(dir, "theseusd"), append([]byte(buildstamp.Text("theseusd", version)), filling...), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "theseusd"), append([]byte(buildstamp.StampText("theseusd", version)), filling...), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	var archive bytes.Buffer

@@ -28,7 +28,7 @@ func (c *fleet) stageMigrations(programs map[string]string) {
 	dir := c.t.TempDir()
 	a := model.Archive{Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}}
 	extra := "migrations:\n"
-	c.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.Text("theseusd", a.Version)), 0o755))
+	c.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.StampText("theseusd", a.Version)), 0o755))
 	for _, name := range []string{sample.Form, sample.Index} {
 		if program, some := programs[name]; some {
 			c.do(os.WriteFile(filepath.Join(dir, name), []byte(program), 0o755))
@@ -106,7 +106,7 @@ func TestStart_UnrunnableMigration(t *testing.T) {
 		c.stageMigrations(map[string]string{sample.Form: program})
 		for _, id := range c.ids() { // no other findings
 			c.members[id].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
-				return readiness.Answer{Heard: time.Now(), Said: time.Now()}, nil
+				return readiness.PreflightAnswer{Heard: time.Now(), Said: time.Now()}, nil
 			}
 		}
 		_, err := c.tryStart("n1", c.look("n1"), model.Options{})

@@ -141,7 +141,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 	u.agent.Executor.Tend(p)
 	u.migrator.Heed(p)
 	u.pruner.Heed(p)
-	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
+	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.InWindow(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)
 		acted, err := d.do(ctx, p)

@@ -20,7 +20,7 @@ import (
 )
 
 // machine runs the preflight checks on this host.
-func (u *Upgrader) machine(ctx context.Context, q readiness.Question) ([]model.Finding, error) {
+func (u *Upgrader) machine(ctx context.Context, q readiness.PreflightQuestion) ([]model.Finding, error) {
 	if err := u.health.Able(); err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (u *Upgrader) checkSettings() (found []model.Finding) {
 }
 
 // checkSignature returns a finding if the staged package's signing keys are no longer trusted.
-func (u *Upgrader) checkSignature(ctx context.Context, q readiness.Question) []model.Finding {
+func (u *Upgrader) checkSignature(ctx context.Context, q readiness.PreflightQuestion) []model.Finding {
 	p, err := u.look()
 	if err != nil || p.Upgrade == nil || p.Upgrade.Archive.Digest != q.Archive {
 		return nil
@@ -70,7 +70,7 @@ func findings(prerequisites []binary.Finding) (found []model.Finding) {
 
 // needs returns the requirements on this host: space for the trial run's copies and for the package
 // if it is not here yet, plus the package's own requirements.
-func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
+func (u *Upgrader) needs(q readiness.PreflightQuestion) preflight.Needs {
 	space := u.trials.Room() + uint64(max(q.Disk, 0))
 	if have, err := u.Store.Archives(); err == nil && q.Archive != "" && !slices.Contains(have, q.Archive) {
 		space += uint64(q.Size + q.Size/8)
@@ -78,14 +78,14 @@ func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 	p, err := u.look()
 	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0 && !p.Upgrade.OfServices()
 	return preflight.Needs{
-		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.Paths{},
+		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.HookPaths{},
 		Migrations: migrates && p.Upgrade.Archive.Digest == q.Archive && !p.Members[u.Self.ID].Observer,
 	}
 }
 
 // readiness returns the configuration of this member's readiness checker.
-func (u *Upgrader) readiness() readiness.Config {
-	return readiness.Config{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
+func (u *Upgrader) readiness() readiness.ReadinessConfig {
+	return readiness.ReadinessConfig{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
 		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.try, Estimate: u.Migrations.Estimate, Services: u.agent.Executor.Findings,
 		Restarting: u.restarting}
 }

@@ -60,8 +60,8 @@ func (p *randomCluster) Call(_ context.Context, member, path string, _, out any)
 	}
 	answers := map[string]any{
 		peer.PathHealth:      peer.Health{},
-		"/upgrade/preflight": readiness.Answer{Heard: time.Now().Add(-m.behind), Said: time.Now().Add(-m.behind), Findings: m.found},
-		"/upgrade/check":     trial.Result{Findings: m.trial},
+		"/upgrade/preflight": readiness.PreflightAnswer{Heard: time.Now().Add(-m.behind), Said: time.Now().Add(-m.behind), Findings: m.found},
+		"/upgrade/check":     trial.TrialResult{Findings: m.trial},
 		"/upgrade/digest":    map[string]string{"digest": m.digest},
 		"/upgrade/estimate":  p.estimates(m),
 	}
@@ -125,7 +125,7 @@ func anyCluster(t fataler, dir string, roll generator) *Upgrader {
 		stage(model.Upgrade{ID: "before", Archive: model.Archive{Digest: "cd", Version: "1.0.0"}, Phase: model.PhaseFinished, Completed: true})
 	}
 	if !roll.problem("nothing staged", 10) {
-		stage(anyUpgrade(roll, p.archive, start.Defaults()))
+		stage(anyUpgrade(roll, p.archive, start.DefaultOptions()))
 	}
 	return u
 }

@@ -138,13 +138,13 @@ func TestRollback_MemberOnLaterVersion(t *testing.T) {
 	const why = "name-of-n1 already ran a later version than 1.0.0"
 	p := c.look("n1")
 	soaks := model.Options{Soak: start.DefaultSoak}
-	if note := start.Note(p, soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
+	if note := start.FirstNote(p, soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
 		t.Errorf("start note: %s", note)
 	}
-	if found := start.Binding(p); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
+	if found := start.NoWayBack(p); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
 		t.Errorf("a check finds %+v", found)
 	}
-	if found := start.Ineffective(p, model.Options{OnFailure: model.OnFailureRollback}); len(found) != 1 {
+	if found := start.IneffectiveOptions(p, model.Options{OnFailure: model.OnFailureRollback}); len(found) != 1 {
 		t.Errorf("with a rollback on failure it finds %+v", found)
 	}
 	c.done(fsm.OpUpgradeBegin, fsm.UpgradeStart{ID: "next", Options: soaks, Members: start.Rows(p, p.Upgrade, nil)})

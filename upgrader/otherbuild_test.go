@@ -13,7 +13,7 @@ import (
 
 // If a member runs a different build, the commands that its issue suggests must work.
 func TestIssues_OtherBuildRemedy(t *testing.T) {
-	const stage = "`theseus system upgrade FILE`"
+	const command = "`theseus system upgrade FILE`"
 	u, l := finishedUpgrade(t, model.Options{Hold: true})
 	reports := func(want ...string) {
 		t.Helper()
@@ -29,15 +29,15 @@ func TestIssues_OtherBuildRemedy(t *testing.T) {
 	}
 	l.runs(t, "n1", "1.1.0", "sha256:other")
 	l.runs(t, "n2", "1.1.0", sample.NewImage)
-	reports("`theseus system upgrade complete --without n1`", "1.1.0 with its package", stage)
+	reports("`theseus system upgrade complete --without n1`", "1.1.0 with its package", command)
 	if err := u.Control.Complete(t.Context(), []byte(`{"without":["n1"]}`), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	reports("`theseus system upgrade unstage`; ", "1.1.0 with its package", stage)
+	reports("`theseus system upgrade unstage`; ", "1.1.0 with its package", command)
 	if _, err := u.Control.Unstage(t.Context(), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	reports("outside of the upgrade; bring every member to the same build of 1.1.0 with its package", stage)
+	reports("outside of the upgrade; bring every member to the same build of 1.1.0 with its package", command)
 	p, err := u.look()
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func TestIssues_OtherBuildRemedy(t *testing.T) {
 		t.Errorf("the current release's package is refused: %q", why)
 	}
 	p.Upgrade = &model.Upgrade{Phase: model.PhaseStaged, Archive: a}
-	if plan, err := plan.To(p, nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {
+	if plan, err := plan.PlanTo(p, nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {
 		t.Errorf("plan %+v, %v", plan, err)
 	}
 }

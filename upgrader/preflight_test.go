@@ -39,7 +39,7 @@ func (c *fleet) briefFindings(o model.Options, change func(*ledger.Picture)) (sh
 // tryStart returns the ignored findings and the refusal for a start with these options.
 func (c *fleet) tryStart(id string, p ledger.Picture, o model.Options) (accepted []model.Finding, err error) {
 	c.t.Helper()
-	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, start.Request{Options: o}, readiness.Quickly)
+	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, start.StartRequest{Options: o}, readiness.Quickly)
 	c.do(err)
 	for _, f := range found {
 		if f.Ignored {
@@ -114,7 +114,7 @@ func TestPreflight_EarlierBuild(t *testing.T) {
 func (c *fleet) behindBy(id string, d time.Duration) {
 	c.members[id].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
 		now := time.Now().Add(-d)
-		return readiness.Answer{Heard: now, Said: now}, nil
+		return readiness.PreflightAnswer{Heard: now, Said: now}, nil
 	}
 }
 
@@ -132,7 +132,7 @@ func TestStart_SoftFindings(t *testing.T) {
 		t.Errorf("accepted %+v, %v", accepted, err)
 	}
 	const note = "; accepted by admin: clock-offset (name-of-n2: its clock is behind the other members' clocks, 1h0m0s)"
-	if got := start.Accepted("admin", accepted); got != note {
+	if got := start.AcceptedFindings("admin", accepted); got != note {
 		t.Errorf("noted %q", got)
 	}
 }
@@ -208,7 +208,7 @@ func TestPreflight_BackupRule(t *testing.T) {
 func TestNeeds_CountsSpaceForPackage(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
-	without, with := u.needs(readiness.Question{}), u.needs(readiness.Question{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
+	without, with := u.needs(readiness.PreflightQuestion{}), u.needs(readiness.PreflightQuestion{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
 	if with.Room-without.Room != 10<<20 || with.Memory != 5 || without.Room == 0 {
 		t.Errorf("%+v and %+v", without, with)
 	}

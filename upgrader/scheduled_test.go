@@ -74,7 +74,7 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 // startDue runs the starter once, without a retry delay.
 func startDue(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	t.Helper()
-	u.starter = autostart.New(u.starter.Config)
+	u.starter = autostart.NewStarter(u.starter.AutostartConfig)
 	p, err := u.glance()
 	if err == nil {
 		acted, err = u.startDue(t.Context(), p)
@@ -97,7 +97,7 @@ func TestSchedule_RetriesRefusedStart(t *testing.T) {
 		}
 	}
 	_, up := startDue(t, u)
-	if issues := schedule.Issues(up); len(issues) != 2 || !strings.Contains(issues[0], "is down") || !strings.Contains(issues[1], "is full") {
+	if issues := schedule.ScheduleIssues(up); len(issues) != 2 || !strings.Contains(issues[0], "is down") || !strings.Contains(issues[1], "is full") {
 		t.Errorf("issues %q", issues)
 	}
 	l.down = nil
@@ -123,12 +123,12 @@ func TestSchedule_RetryDelay(t *testing.T) {
 }
 
 func TestSchedule_DroppedWhenLate(t *testing.T) {
-	u, _ := scheduledFor(t, -schedule.Grace-time.Minute, "")
+	u, _ := scheduledFor(t, -schedule.StartGrace-time.Minute, "")
 	acted, up := startDue(t, u)
 	if !acted || up.Phase != model.PhaseStaged || up.Schedule != nil {
 		t.Fatalf("phase %s, scheduled %+v", up.Phase, up.Schedule)
 	}
-	if issues := schedule.Issues(up); len(issues) != 1 || !strings.HasPrefix(issues[0], schedule.NoteDropped) {
+	if issues := schedule.ScheduleIssues(up); len(issues) != 1 || !strings.HasPrefix(issues[0], schedule.NoteDropped) {
 		t.Errorf("issues %q", issues)
 	}
 	if acted, _ := startDue(t, u); acted {

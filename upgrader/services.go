@@ -45,7 +45,7 @@ func (u *Upgrader) openServices() {
 	u.keeper = services.NewKeeper(u.agent.Executor, calls)
 	u.Migrations.OnHosts = u.migrator.Migrate
 	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
-	u.root = rootwatch.New(rootwatch.Config{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
+	u.root = rootwatch.NewRootWatcher(rootwatch.RootConfig{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
 		Package: func(digest string) (io.ReaderAt, error) { return u.Store.Archive(digest) }, Wake: u.loop.Wake, Log: u.Log})
 }
 
@@ -96,7 +96,7 @@ func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 }
 
 // try runs the upgrade's trial run on this member, without recording the result.
-func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
+func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.TrialResult {
 	if kind.Of(up).MovesCluster {
 		return u.candidate.Try(ctx, up)
 	}

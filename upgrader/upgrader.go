@@ -114,11 +114,11 @@ type Config struct {
 	Own     *binary.Own   // this member's binary on disk
 	Trust   staging.Trust // the signing keys configured on this host
 	Limits  archivefile.Limits
-	Self    model.Member // this member's identity and version
-	Launch  launch.Start // how the watcher restarts the daemon
+	Self    model.Member      // this member's identity and version
+	Launch  launch.Invocation // how the watcher restarts the daemon
 	DataDir string
 	Pulse   Pulse // optional
-	Hooks   hook.Paths
+	Hooks   hook.HookPaths
 	// ServiceRoot is an optional prefix for every path of an adopted service.
 	ServiceRoot string
 	// Access gives migrations access to this member's API.
@@ -152,25 +152,25 @@ type Upgrader struct {
 	Keys       *trust.Keys
 	Backups    *backup.Keeper
 	Uploads    *upload.Receiver
-	Status     *status.Reader
+	Status     *status.Status
 	Control    *control.Service
 	Checker    *readiness.Checker
 	Verifier   *verify.Verifier
-	Absence    *absence.Judge
+	Absence    *absence.StopJudge
 	Migrations *migrate.Runner
 	Conversion *convert.Converter
 	Notifier   *notify.Sender
 	Restarts   *restart.Restarter
 	Hosts      *hosts.Service
 
-	loop   *health.Loop
-	health *health.Member
+	loop   *health.LoopClock
+	health *health.Health
 
 	// The following fields are used by the main loop; see duties.
 	cleaner  *cleanup.Cleaner
 	attester *attest.Attester
 	starter  *autostart.Starter
-	hooks    *hook.Runner
+	hooks    *hook.Hooks
 	driver   *drive.Driver
 	follower *catchup.Follower
 	troubles *troubles
@@ -180,11 +180,11 @@ type Upgrader struct {
 	pruner    *services.Pruner
 	keeper    *services.Keeper
 	keyRelay  *services.KeyRelay
-	root      *rootwatch.Watcher
-	trials    *trial.Runner
+	root      *rootwatch.RootWatcher
+	trials    *trial.TrialRunner
 	candidate *candidate.Examiner
-	holder    *turn.Holder
-	canary    *canary.Prover
+	holder    *turn.Turn
+	canary    *canary.Canary
 	comparer  *compare.Comparer
 	prober    *impact.Prober
 	receipts  *receipt.Maker
@@ -207,16 +207,16 @@ func (u *Upgrader) ProbeOthers(ctx context.Context) error { return u.prober.Run(
 // start it.
 func New(c Config) *Upgrader {
 	backups := backup.New(backup.Config{Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Self: c.Self, DataDir: c.DataDir, Log: c.Log})
-	u := &Upgrader{Config: c, Backups: backups, loop: health.NewLoop(c.Pulse), troubles: newTroubles(c.Log),
+	u := &Upgrader{Config: c, Backups: backups, loop: health.NewLoopClock(c.Pulse), troubles: newTroubles(c.Log),
 		timeline: timeline.Timeline{Self: c.Self.ID, Recorder: c.Traces}}
-	u.hooks = hook.New(hook.Config{Paths: c.Hooks, Records: c.Store, Cluster: c.Cluster, Self: c.Self, DataDir: c.DataDir,
+	u.hooks = hook.NewHooks(hook.HookConfig{HookPaths: c.Hooks, Records: c.Store, Cluster: c.Cluster, Self: c.Self, DataDir: c.DataDir,
 		Rest: jobs.Backoff, Busy: u.loop.Busy, Log: c.Log})
-	u.health = health.New(health.Config{Self: c.Self, Store: c.Store, Cluster: c.Cluster, Loop: u.loop, Posted: u.hooks.Posted})
-	u.comparer = compare.New(compare.Config{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.lookAtDaemon, Log: c.Log})
-	u.prober = impact.New(impact.Config{Self: c.Self, Cluster: c.Cluster, Connect: c.Connect, Capabilities: u.capabilities, Log: c.Log})
+	u.health = health.NewHealth(health.HealthConfig{Self: c.Self, Store: c.Store, Cluster: c.Cluster, Loop: u.loop, Posted: u.hooks.Posted})
+	u.comparer = compare.NewComparer(compare.CompareConfig{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.lookAtDaemon, Log: c.Log})
+	u.prober = impact.NewProber(impact.ImpactConfig{Self: c.Self, Cluster: c.Cluster, Connect: c.Connect, Capabilities: u.capabilities, Log: c.Log})
 	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
-	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.New(), Log: c.Log})
-	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
+	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.NewPoster(), Log: c.Log})
+	u.Status = status.NewStatus(status.StatusConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
 		Actions:    func(p ledger.Picture) []runview.Action { return u.Control.Actions(p) },
 		Companions: func(p ledger.Picture) []string { return u.agent.Services.Companions(p) },
 		Calls:      func(now time.Time) ([]model.OperatorCall, error) { return u.Hosts.Calls(now) },
@@ -224,26 +224,26 @@ func New(c Config) *Upgrader {
 		Instances:  func() ([]model.Instance, bool) { return u.agent.Monitor.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
-	u.Conversion = convert.New(convert.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
-	u.Keys = trust.New(trust.Config{Own: c.Trust, Records: c.Store, Package: u.pkg})
+	u.Conversion = convert.NewConverter(convert.ConvertConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
+	u.Keys = trust.NewKeys(trust.TrustConfig{Own: c.Trust, Records: c.Store, Package: u.pkg})
 	u.openExecutables()
 	u.openServices()
-	u.Restarts = restart.New(restart.Config{Self: c.Self, Records: restartable{u}, Cluster: c.Cluster, Daemon: restartable{u}, Log: c.Log})
-	u.Checker = readiness.New(u.readiness())
-	admitted := admission.New(admission.Config{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
-	u.Uploads = upload.New(upload.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
+	u.Restarts = restart.NewRestarter(restart.RestartConfig{Self: c.Self, Records: restartable{u}, Cluster: c.Cluster, Daemon: restartable{u}, Log: c.Log})
+	u.Checker = readiness.NewChecker(u.readiness())
+	admitted := admission.NewAdmission(admission.AdmissionConfig{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
+	u.Uploads = upload.NewReceiver(upload.UploadConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
 		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.spaceRefusals, Completed: admitted.Completed, Log: c.Log})
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell, Ping: c.Cluster.Ping, Started: u.agent.Services.Started})
 	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
-		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, PrometheusUptime: promquery.Uptime,
-		PrometheusReach: promquery.Examine, PrometheusBacking: promquery.Survey, Peers: c.Cluster, Log: c.Log}
+		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, PrometheusUptime: promquery.SourceUptime,
+		PrometheusReach: promquery.ExamineQuery, PrometheusBacking: promquery.SurveyBacking, Peers: c.Cluster, Log: c.Log}
 	local.Handle(c.Cluster, hosts.PathAlertTest, u.Hosts.AnswerAlertTest)
 	u.Notifier.Hosts = u.Hosts
-	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
+	u.Verifier = &verify.Verifier{VerifyConfig: verify.VerifyConfig{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
 		Services: u.agent.Services, Hosts: u.agent.Services}}
-	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}
+	u.Absence = &absence.StopJudge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)
 	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)
 	return u
@@ -252,33 +252,33 @@ func New(c Config) *Upgrader {
 // openExecutables creates the components that fetch, test and swap binaries.
 func (u *Upgrader) openExecutables() {
 	c := u.Config
-	releases := catchup.New(catchup.Config{Ledger: ledger.Ledger{Records: c.Store, Proposer: c.Cluster}, Peers: c.Cluster, Self: c.Self, Trust: u.Keys.Now,
+	releases := catchup.NewReleases(catchup.CatchupConfig{Ledger: ledger.Ledger{Records: c.Store, Proposer: c.Cluster}, Peers: c.Cluster, Self: c.Self, Trust: u.Keys.Now,
 		DataDir: c.DataDir, Package: u.pkg, Extract: c.Own.Extract})
-	u.trials = trial.New(trial.Config{Records: c.Store, DataDir: c.DataDir, Self: c.Self, Argv: c.Launch.Argv,
-		Tried: func(r selfcheck.Report) error { return c.Own.Records().Tried(r) }, // the watcher uses the report to judge the new binary's start
+	u.trials = trial.NewTrialRunner(trial.TrialConfig{Records: c.Store, DataDir: c.DataDir, Self: c.Self, Argv: c.Launch.Argv,
+		Tried: func(r selfcheck.SelfCheckReport) error { return c.Own.Records().Tried(r) }, // the watcher uses the report to judge the new binary's start
 		Busy:  u.loop.Busy, Log: c.Log})
-	u.candidate = candidate.New(candidate.Config{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
+	u.candidate = candidate.NewExaminer(candidate.CandidateConfig{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
 		Package: u.pkg, Vouch: u.Keys.Vouch, Fetch: releases.Fetch})
-	u.canary = canary.New(canary.Config{Self: c.Self, Cluster: c.Cluster, Records: c.Store, Trials: u.trials, Kept: c.Own.Kept, Shapes: c.Shapes})
+	u.canary = canary.NewCanary(canary.CanaryConfig{Self: c.Self, Cluster: c.Cluster, Records: c.Store, Trials: u.trials, Kept: c.Own.Kept, Shapes: c.Shapes})
 	exchange := turn.Exchange{Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch,
 		Member: c.Self.ID, DataDir: c.DataDir, PendingEdits: c.PendingEdits, Log: c.Log}
-	u.holder = turn.New(turn.Config{Exchange: exchange, Self: c.Self, Cluster: c.Cluster, Hooks: u.hooks,
+	u.holder = turn.NewTurn(turn.TurnConfig{Exchange: exchange, Self: c.Self, Cluster: c.Cluster, Hooks: u.hooks,
 		Extract: u.candidate.Extract, Vouched: u.Keys.Check, KeptReads: u.canary.KeptReads})
 	u.follower = &catchup.Follower{Store: c.Store, Releases: releases, Exchange: exchange, SkipWithOthers: c.Cluster.SkipWithOthers, TryExecutable: u.candidate.TryExecutable,
 		CheckSettings: exchange.CheckSettings,
-		Busy:          func() { u.loop.Busy(u.trials.Limit() + attest.Limit) }, Log: c.Log}
+		Busy:          func() { u.loop.Busy(u.trials.Limit() + attest.AttestLimit) }, Log: c.Log}
 }
 
 // openDuties creates the components behind the loop's duties.
 func (u *Upgrader) openDuties() {
 	c := u.Config
-	u.cleaner = cleanup.New(cleanup.Config{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
+	u.cleaner = cleanup.NewCleaner(cleanup.CleanupConfig{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
 		Others:    []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy, u.root.Keep},
 		Receiving: u.Uploads.Holds, Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
-	u.attester = attest.New(attest.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
+	u.attester = attest.NewAttester(attest.AttestConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
 		Admitted: u.Uploads.Holds, Room: u.spaceRefusals, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
-	u.starter = autostart.New(autostart.Config{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
-		Obstacles: func(ctx context.Context, p ledger.Picture, o start.Request) (model.Options, []model.Finding, error) {
+	u.starter = autostart.NewStarter(autostart.AutostartConfig{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
+		Obstacles: func(ctx context.Context, p ledger.Picture, o start.StartRequest) (model.Options, []model.Finding, error) {
 			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)
 		}})
 	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent.Executor,

@@ -48,28 +48,28 @@ func TestUpload_IsolatedPerUser(t *testing.T) {
 	r := newReceiver(t)
 	sum := sha256.Sum256([]byte("0123456789"))
 	digest := hex.EncodeToString(sum[:])
-	stage := func(in upload.Request) error {
+	send := func(in upload.Request) error {
 		_, _, err := r.Stage(t.Context(), in)
 		return err
 	}
-	if err := stage(part("ann", digest, 0, "01234")); err != nil {
+	if err := send(part("ann", digest, 0, "01234")); err != nil {
 		t.Fatal(err)
 	}
-	if err := stage(upload.Request{Body: strings.NewReader("garbage"), By: "bob", Digest: digest}); err == nil || !strings.Contains(err.Error(), "not sha256:") {
+	if err := send(upload.Request{Body: strings.NewReader("garbage"), By: "bob", Digest: digest}); err == nil || !strings.Contains(err.Error(), "not sha256:") {
 		t.Errorf("garbage: %v", err)
 	}
 	for i := range 5 {
-		if err := stage(part("bob", fmt.Sprintf("%d%063d", i, 0), 0, "x")); err != nil {
+		if err := send(part("bob", fmt.Sprintf("%d%063d", i, 0), 0, "x")); err != nil {
 			t.Errorf("upload %d of bob: %v", i, err)
 		}
 	}
 	// Ann's upload is complete. It may still be refused for its content, but not for a gap.
-	if gap := new(upload.Gap); errors.As(stage(part("ann", digest, 5, "56789")), &gap) {
+	if gap := new(upload.Gap); errors.As(send(part("ann", digest, 5, "56789")), &gap) {
 		t.Errorf("ann's upload has a gap: %v", gap)
 	}
 	var last error
 	for i := range 9 {
-		last = errors.Join(last, stage(part(fmt.Sprint("user ", i), digest, 0, "x")))
+		last = errors.Join(last, send(part(fmt.Sprint("user ", i), digest, 0, "x")))
 	}
 	if model.KindOf(last) != model.Conflict || !strings.Contains(last.Error(), "n1 keeps 8 interrupted uploads of other users, the limit") {
 		t.Errorf("more uploads than are kept: %v", last)

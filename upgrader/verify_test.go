@@ -100,7 +100,7 @@ func (c *fleet) failBuild(id, why string) {
 func TestWait_MemberDownInTrialRun(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	members := c.look("n1").Upgrade.Members
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: members, Options: start.Defaults()})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: members, Options: start.DefaultOptions()})
 	c.done(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: stagedID, Run: 1, Member: "n1"})
 	u, now := c.members["n1"].up, time.Now()
 	u.driver.Now = func() time.Time { return now }
@@ -128,7 +128,7 @@ func TestWait_MemberDownInTrialRun(t *testing.T) {
 // works in mid-upgrade.
 func TestWait_MemberDownInRollout(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: start.Defaults()})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: start.DefaultOptions()})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	for _, id := range c.ids() {
 		c.override(id, peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })

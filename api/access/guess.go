@@ -100,7 +100,7 @@ func (l *logins) check(key digest, g guess) (bool, error) {
 	}
 	l.hashing <- struct{}{}
 	defer func() { <-l.hashing }()
-	fits, err := passhash.Fits(g.phc, g.password)
+	fits, err := passhash.PasswordFits(g.phc, g.password)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -163,11 +163,11 @@ func (a *Control) Hash(ctx context.Context, password string) (string, error) {
 	select {
 	case a.logins.hashing <- struct{}{}:
 		defer func() { <-a.logins.hashing }()
-		return passhash.New(password), nil
+		return passhash.HashPassword(password), nil
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
 }
 
 // NoPassword returns the hash for a user who has no password yet.
-func NoPassword() string { return passhash.Nobody() }
+func NoPassword() string { return passhash.HashOfNobody() }

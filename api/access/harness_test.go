@@ -62,7 +62,7 @@ func newMember(t *testing.T) *member {
 	}, m.loggedIn))
 	m.must(t, fsm.OpClusterInit, fsm.ClusterInit{
 		Cluster: model.Cluster{ID: "c1", Version: "1.0.0"},
-		Admin:   model.User{Name: "admin", Password: passhash.New("secret"), Role: "admin"}})
+		Admin:   model.User{Name: "admin", Password: passhash.HashPassword("secret"), Role: "admin"}})
 	return m
 }
 

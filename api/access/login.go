@@ -122,7 +122,7 @@ func (a *Control) tryPassword(ctx context.Context, g guess) (Login, guess, error
 func (a *Control) userOrNobody(name string) (u model.User, known bool, err error) {
 	u, err = fsm.Find(a.config.Records, (*fsm.View).User, name)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return model.User{Password: passhash.Nobody()}, false, nil
+		return model.User{Password: passhash.HashOfNobody()}, false, nil
 	}
 	return u, err == nil, err
 }

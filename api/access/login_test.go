@@ -77,7 +77,7 @@ func TestThrottle_LimitsGuessesFromKnownNetwork(t *testing.T) {
 
 func TestThrottle_ParallelGuesses(t *testing.T) {
 	l := newLogins()
-	phc, now := passhash.New("secret"), time.Now()
+	phc, now := passhash.HashPassword("secret"), time.Now()
 	for i := range 100 { // no guess has been hashed yet, as if all arrived at once
 		g := guess{from: graceful.Network(guesser), name: "admin", password: fmt.Sprint(i), phc: phc}
 		if _, err := l.cachedResult(l.digest(g), g.from, now); (err == nil) != (i < failureBurst) {

@@ -17,7 +17,7 @@ type filter struct {
 }
 
 // parseFilter parses a filter. Keys may contain dots: everything before the field condition is the key.
-func (s *Source) parseFilter(input string) (f filter, err error) {
+func (s *EventSource) parseFilter(input string) (f filter, err error) {
 	parts := strings.SplitN(input, ".", 3)
 	if len(parts) < 3 {
 		return f, malformed(input)
@@ -46,7 +46,7 @@ func malformed(input string) error {
 }
 
 // objectsWith returns a field filter for each of the types that has the field. nil types means all.
-func (s *Source) objectsWith(types []string, name, value string) (map[string]func([]byte) bool, error) {
+func (s *EventSource) objectsWith(types []string, name, value string) (map[string]func([]byte) bool, error) {
 	var refused error = model.Problemf(model.Malformed, "filter by %s=%s: events of the types %q have no fields to filter by: name one of the cluster's own event types", name, value, types)
 	fits := map[string]func([]byte) bool{}
 	for _, k := range s.Kinds {

@@ -17,7 +17,7 @@ const (
 )
 
 // Post publishes a client's own event to all subscribers. The server sets its principal and time.
-func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
+func (s *EventSource) Post(_ http.Header, r *http.Request) (int, any, error) {
 	var e struct {
 		model.Event
 		Object json.RawMessage
@@ -36,7 +36,7 @@ func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
 
 // checkPost refuses an event that no filter could select, or that could be mistaken for an event that the
 // cluster itself emits.
-func (s *Source) checkPost(e model.Event, object json.RawMessage) error {
+func (s *EventSource) checkPost(e model.Event, object json.RawMessage) error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Refused, format, args...).About("events", e.Key)
 	}
@@ -45,7 +45,7 @@ func (s *Source) checkPost(e model.Event, object json.RawMessage) error {
 			return refuse("%s %q: expected a word without spaces or any of . , * =", name, word)
 		}
 	}
-	ours := slices.ContainsFunc(s.Kinds, func(k Kind) bool { return k.List.Name == e.Type })
+	ours := slices.ContainsFunc(s.Kinds, func(k EventKind) bool { return k.List.Name == e.Type })
 	switch {
 	case ours || e.Type == model.EventReset || e.Type == typeSocket:
 		return refuse("Type %q: reserved for the cluster's own events: choose another type", e.Type)

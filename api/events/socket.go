@@ -26,7 +26,7 @@ const (
 
 // Socket serves Digital Rebar's websocket protocol. Clients register for events with messages, and each
 // message gets an event of type websocket in reply.
-func (s *Source) Socket(_ http.Header, r *http.Request) (int, any, error) {
+func (s *EventSource) Socket(_ http.Header, r *http.Request) (int, any, error) {
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
 		return 0, nil, &rest.Refusal{Status: http.StatusUpgradeRequired, Header: map[string]string{"Upgrade": "websocket"},
 			Message: "this is a websocket endpoint: connect with a websocket client, or read /api/v3/events"}
@@ -75,7 +75,7 @@ func fits(h http.Header) error {
 
 // socket is the websocket of one client.
 type socket struct {
-	source *Source
+	source *EventSource
 	conn   *websocket.Conn
 
 	mu         sync.Mutex // guards the fields below

@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
-// Records reads this member's copy of the replicated records.
-type Records interface {
+// EventRecords reads this member's copy of the replicated records.
+type EventRecords interface {
 	View(read func(*fsm.View) error) error
 	// Changed returns a channel that is closed at the next change.
 	Changed() <-chan struct{}
@@ -26,20 +26,20 @@ type Records interface {
 	Fault() error
 }
 
-// Kind is a type of object that has events.
-type Kind struct {
-	List  listing.Kind // its name is the event type
-	Path  string       // the route that lists the objects
-	Needs access.Role  // the role needed to read them
+// EventKind is a type of object that has events.
+type EventKind struct {
+	List  listing.ListKind // its name is the event type
+	Path  string           // the route that lists the objects
+	Needs access.Role      // the role needed to read them
 	// Object returns an object as the API shows it, or model.NotFound if it was deleted. If Object is nil,
 	// the event carries the object.
 	Object func(key string) (any, error)
 }
 
-// Source provides the events for followers.
-type Source struct {
-	Records Records
-	Kinds   []Kind
+// EventSource provides the events for followers.
+type EventSource struct {
+	Records EventRecords
+	Kinds   []EventKind
 	// Write commits a command in the name of r's caller.
 	Write func(r *http.Request, op fsm.Op, body any) error
 	// Opened returns an error if a command cannot be proposed yet.
@@ -58,7 +58,7 @@ const (
 
 // follower reads the changes for one client. It belongs to one goroutine.
 type follower struct {
-	source *Source
+	source *EventSource
 	role   access.Role
 	wants  func() []filter // at least one must match
 	once   bool            // do not wait for future events
@@ -71,12 +71,12 @@ type follower struct {
 // change is a change that was read but not filtered yet.
 type change struct {
 	changes.Change
-	entry changes.Entry
+	entry changes.FeedEntry
 	at    position // the position after this change
 }
 
 // follow returns a follower that resumes after a position, or starts now if after is nil.
-func (s *Source) follow(ctx context.Context, role access.Role, after *position, wants func() []filter) (*follower, error) {
+func (s *EventSource) follow(ctx context.Context, role access.Role, after *position, wants func() []filter) (*follower, error) {
 	f := &follower{source: s, role: role, wants: wants, at: position{index: s.Records.Applied()}}
 	if after == nil {
 		return f, nil
@@ -156,15 +156,15 @@ func (f *follower) take(ctx context.Context) (e model.Event, some bool, err erro
 }
 
 // kind returns the named kind, if the client may see it.
-func (f *follower) kind(name string) (Kind, bool) {
-	i := slices.IndexFunc(f.source.Kinds, func(k Kind) bool { return k.List.Name == name && f.role.Covers(k.Needs) })
+func (f *follower) kind(name string) (EventKind, bool) {
+	i := slices.IndexFunc(f.source.Kinds, func(k EventKind) bool { return k.List.Name == name && f.role.Covers(k.Needs) })
 	if i < 0 {
-		return Kind{}, false
+		return EventKind{}, false
 	}
 	return f.source.Kinds[i], true
 }
 
-func (k Kind) object(c changes.Change) (any, error) {
+func (k EventKind) object(c changes.Change) (any, error) {
 	if k.Object == nil {
 		return c.Detail, nil
 	}
@@ -194,7 +194,7 @@ func (f *follower) read() (more bool, err error) {
 	if err := f.source.Records.Fault(); err != nil {
 		return false, err
 	}
-	var entries []changes.Entry
+	var entries []changes.FeedEntry
 	var index uint64
 	err = f.source.Records.View(func(v *fsm.View) (err error) {
 		index = v.Index()
@@ -214,7 +214,7 @@ func (f *follower) read() (more bool, err error) {
 	return len(f.queue) > 0, err
 }
 
-func (f *follower) add(e changes.Entry) {
+func (f *follower) add(e changes.FeedEntry) {
 	for i, one := range e.Changes {
 		at := position{index: e.Index, part: i + 1}
 		if e.Index == f.at.index && at.part <= f.at.part {

@@ -28,12 +28,12 @@ func (l *log) add(op fsm.Op, body any) {
 	l.entries = append(l.entries, store.Entry{Index: uint64(len(l.entries) + 1), Term: 1, Data: fsm.New(op, body).Encode()})
 }
 
-type member struct {
+type eventsMember struct {
 	*store.Store
 	log *log
 }
 
-func newMember(t *testing.T, l *log) *member {
+func newEventsMember(t *testing.T, l *log) *eventsMember {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -44,22 +44,22 @@ func newMember(t *testing.T, l *log) *member {
 			t.Error(err)
 		}
 	})
-	return &member{Store: s, log: l}
+	return &eventsMember{Store: s, log: l}
 }
 
 // catchUp applies pending log entries, up to the given number.
-func (m *member) catchUp(most int) {
+func (m *eventsMember) catchUp(most int) {
 	rest := m.log.entries[m.Applied():]
 	m.Apply(rest[:min(len(rest), most)])
 }
 
-func (m *member) source() *Source {
-	return &Source{Records: m, Committed: m.Applied, Kinds: []Kind{{List: listing.Of[model.Profile]("profiles", "Name"), Path: "/profiles", Needs: access.Viewer, Object: func(string) (any, error) { return nil, nil }}},
+func (m *eventsMember) source() *EventSource {
+	return &EventSource{Records: m, Committed: m.Applied, Kinds: []EventKind{{List: listing.ListKindOf[model.Profile]("profiles", "Name"), Path: "/profiles", Needs: access.Viewer, Object: func(string) (any, error) { return nil, nil }}},
 		ReadIndex: func(context.Context) error { m.catchUp(len(m.log.entries)); return nil }}
 }
 
 // follow reads the events after a position, up to the given number.
-func (m *member) follow(at position, most int) (ids []string, _ position, err error) {
+func (m *eventsMember) follow(at position, most int) (ids []string, _ position, err error) {
 	f, err := m.source().follow(context.Background(), access.Viewer, &at, all)
 	if err != nil {
 		return nil, at, err
@@ -78,7 +78,7 @@ func (m *member) follow(at position, most int) (ids []string, _ position, err er
 // A client may resume on any member, even one that lags behind.
 func TestFollower_ResumesOnAnyMember(t *testing.T) {
 	l := &log{}
-	members := []*member{newMember(t, l), newMember(t, l), newMember(t, l)}
+	members := []*eventsMember{newEventsMember(t, l), newEventsMember(t, l), newEventsMember(t, l)}
 	var want, got []string
 	var at position
 	made := 0
@@ -131,7 +131,7 @@ func TestFollower_ResumesOnAnyMember(t *testing.T) {
 
 func TestFollower_EndsWithStoreOrClient(t *testing.T) {
 	l := &log{}
-	m := newMember(t, l)
+	m := newEventsMember(t, l)
 	f, err := m.source().follow(context.Background(), access.Viewer, nil, all)
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestFollower_EndsWithStoreOrClient(t *testing.T) {
 func TestFollower_OneShotReadGetsAllEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
-		m := newMember(t, l)
+		m := newEventsMember(t, l)
 		for i := range 3 * batch {
 			l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: fmt.Sprintf("p%04d", i)}})
 		}
@@ -189,7 +189,7 @@ func TestFollower_OneShotReadGetsAllEvents(t *testing.T) {
 func TestFollower_CancelWhileFiltering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
-		m := newMember(t, l)
+		m := newEventsMember(t, l)
 		for i := range batch {
 			l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: fmt.Sprintf("p%04d", i)}})
 		}

@@ -15,7 +15,7 @@ import (
 func StreamParams() []string { return []string{"after", "filter", "once"} }
 
 // Stream serves server-sent events, from now on or after the last event that the client has seen.
-func (s *Source) Stream(h http.Header, r *http.Request) (int, any, error) {
+func (s *EventSource) Stream(h http.Header, r *http.Request) (int, any, error) {
 	after, err := seen(r)
 	if err != nil {
 		return 0, nil, err
@@ -54,7 +54,7 @@ func seen(r *http.Request) (*position, error) {
 }
 
 // requestedFilters returns the query's filter, or one that matches all events.
-func (s *Source) requestedFilters(r *http.Request) (func() []filter, error) {
+func (s *EventSource) requestedFilters(r *http.Request) (func() []filter, error) {
 	input, came, err := rest.QueryValue(r, "filter")
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 // Writers never wait for a follower. A slow follower loses events, and is told so.
 func TestFollower_SlowReaderGetsResetEvent(t *testing.T) {
 	l := &log{}
-	m := newMember(t, l)
+	m := newEventsMember(t, l)
 	l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "pa"}})
 	m.catchUp(1)
 	f, err := m.source().follow(context.Background(), access.Viewer, &position{}, all)

@@ -12,34 +12,34 @@ import (
 // pieceSize caps the bytes of a list held in memory, plus one object.
 const pieceSize = 1 << 20
 
-// Item is an encoded object of a list.
-type Item struct {
+// ListItem is an encoded object of a list.
+type ListItem struct {
 	Key  string
 	JSON []byte
 }
 
-// Source provides the objects of a list.
-type Source interface {
+// ListSource provides the objects of a list.
+type ListSource interface {
 	// Next returns the next objects in order, or none at the end.
-	Next() ([]Item, error)
+	Next() ([]ListItem, error)
 	// Item returns an object's current state. ok is false if it was deleted.
-	Item(key string) (item Item, ok bool, err error)
+	Item(key string) (item ListItem, ok bool, err error)
 }
 
-// Named is a Source whose keys are its objects' names, and which can list them without reading the objects.
-type Named interface {
-	Source
+// NamedSource is a ListSource whose keys are its objects' names, and which can list them without reading the objects.
+type NamedSource interface {
+	ListSource
 	Names() ([]string, error)
 }
 
-// Count sets the header with the number of objects in the response.
-func Count(h http.Header, answered int) {
+// SetCount sets the header with the number of objects in the response.
+func SetCount(h http.Header, answered int) {
 	h.Set("X-DRP-LIST-FILTER-COUNT", strconv.Itoa(answered))
 }
 
-// CountAll is like Count, and also sets the total.
-func CountAll(h http.Header, answered, all int) {
-	Count(h, answered)
+// SetCountOfAll is like Count, and also sets the total.
+func SetCountOfAll(h http.Header, answered, all int) {
+	SetCount(h, answered)
 	h.Set("X-DRP-LIST-TOTAL-COUNT", strconv.Itoa(all))
 }
 
@@ -51,7 +51,7 @@ type found struct {
 
 // Answer runs q on s. It scans the objects once to select them, and reads the selected ones again while it
 // sends them.
-func (q Query) Answer(h http.Header, s Source) (int, any, error) {
+func (q ListQuery) Answer(h http.Header, s ListSource) (int, any, error) {
 	chosen, all, err := q.choose(s)
 	if err != nil {
 		return 0, nil, err
@@ -64,7 +64,7 @@ func (q Query) Answer(h http.Header, s Source) (int, any, error) {
 	}
 	chosen = chosen[min(q.Offset, len(chosen)):]
 	chosen = chosen[:min(q.Limit, len(chosen))]
-	CountAll(h, len(chosen), all)
+	SetCountOfAll(h, len(chosen), all)
 	l := &answer{query: q, source: s, left: chosen}
 	first, err := l.next()
 	if err != nil || l.over {
@@ -73,8 +73,8 @@ func (q Query) Answer(h http.Header, s Source) (int, any, error) {
 	return http.StatusOK, rest.Long{First: first, Next: l.next}, nil
 }
 
-func (q Query) choose(s Source) (chosen []found, all int, err error) {
-	if n, is := s.(Named); is && q.byName() {
+func (q ListQuery) choose(s ListSource) (chosen []found, all int, err error) {
+	if n, is := s.(NamedSource); is && q.byName() {
 		names, err := n.Names()
 		for _, name := range names {
 			raw, _ := json.Marshal(name) // a string always encodes
@@ -99,11 +99,11 @@ func (q Query) choose(s Source) (chosen []found, all int, err error) {
 }
 
 // byName reports whether q needs only the objects' names.
-func (q Query) byName() bool {
+func (q ListQuery) byName() bool {
 	return (q.sort == "" || q.sort == q.kind.Key) && !slices.ContainsFunc(q.filters, func(f filter) bool { return f.name != q.kind.Key })
 }
 
-func (q Query) add(chosen *[]found, key string, o object) {
+func (q ListQuery) add(chosen *[]found, key string, o object) {
 	if !q.fits(o) {
 		return
 	}
@@ -115,7 +115,7 @@ func (q Query) add(chosen *[]found, key string, o object) {
 }
 
 // read decodes an object, if the query needs any of its fields.
-func (q Query) read(item Item) (o object, err error) {
+func (q ListQuery) read(item ListItem) (o object, err error) {
 	if len(q.filters) > 0 || q.sort != "" {
 		err = json.Unmarshal(item.JSON, &o)
 	}
@@ -124,8 +124,8 @@ func (q Query) read(item Item) (o object, err error) {
 
 // answer is a list response being sent.
 type answer struct {
-	query  Query
-	source Source
+	query  ListQuery
+	source ListSource
 	left   []found
 	begun  bool
 	active bool

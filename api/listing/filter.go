@@ -36,7 +36,7 @@ func allHaveOperators(values []string) bool {
 }
 
 // filterBy parses one filter. A value without an operator tests for equality.
-func (k Kind) filterBy(name, input string) (filter, error) {
+func (k ListKind) filterBy(name, input string) (filter, error) {
 	refuse := func(why string) (filter, error) {
 		return filter{}, model.Problemf(model.Malformed, "%s=%q: %s", name, input, why)
 	}
@@ -77,7 +77,7 @@ func (k Kind) filterBy(name, input string) (filter, error) {
 }
 
 // invalidReason returns why a value is invalid for a field, or "".
-func (k Kind) invalidReason(name, value string) string {
+func (k ListKind) invalidReason(name, value string) string {
 	switch k.fields[name] {
 	case boolean:
 		if _, err := strconv.ParseBool(value); err != nil {

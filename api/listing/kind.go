@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// Kind is a type of objects that the API lists.
-type Kind struct {
+// ListKind is a type of objects that the API lists.
+type ListKind struct {
 	Name   string // name of the list, as it appears in the URL path
 	Key    string // the field that names an object, or ""
 	fields map[string]fieldType
@@ -25,14 +25,14 @@ const (
 	number  fieldType = "integer"
 )
 
-// Of returns the Kind for objects of type T, with T's scalar fields.
-func Of[T any](name, key string) Kind {
-	k := Kind{Name: name, Key: key, fields: map[string]fieldType{}}
+// ListKindOf returns the ListKind for objects of type T, with T's scalar fields.
+func ListKindOf[T any](name, key string) ListKind {
+	k := ListKind{Name: name, Key: key, fields: map[string]fieldType{}}
 	k.add(reflect.TypeFor[T]())
 	return k
 }
 
-func (k *Kind) add(t reflect.Type) {
+func (k *ListKind) add(t reflect.Type) {
 	for f := range t.Fields() {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name == "" {
@@ -67,7 +67,7 @@ type Index struct {
 }
 
 // Indexes returns the fields that a list can be filtered and sorted by.
-func (k Kind) Indexes() map[string]Index {
+func (k ListKind) Indexes() map[string]Index {
 	all := map[string]Index{}
 	for name, t := range k.fields {
 		all[name] = Index{Type: string(t), Unique: name == k.Key, Regex: t == text}
@@ -76,7 +76,7 @@ func (k Kind) Indexes() map[string]Index {
 }
 
 // Endpoint returns e with the query parameters of a list.
-func (k Kind) Endpoint(e rest.Endpoint) rest.Endpoint {
+func (k ListKind) Endpoint(e rest.Endpoint) rest.Endpoint {
 	return e.Asks("limit", "offset", "sort", "reverse", "slim", "params").AsksFields(rest.Fields{Names: k.names, Other: func(values []string) bool { return k.params && allHaveOperators(values) }})
 }
 
@@ -84,7 +84,7 @@ func (k Kind) Endpoint(e rest.Endpoint) rest.Endpoint {
 type object map[string]json.RawMessage
 
 // value returns the value of a field or param, or nil.
-func (k Kind) value(of object, name string) any {
+func (k ListKind) value(of object, name string) any {
 	raw := of[name]
 	if k.fields[name] == "" {
 		var params object

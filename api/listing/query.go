@@ -11,13 +11,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Query holds the filters, order and paging of a list request.
-type Query struct {
+// ListQuery holds the filters, order and paging of a list request.
+type ListQuery struct {
 	Limit  int // math.MaxInt for no limit
 	Offset int
 	Page   bool // the query has a limit, but no offset, filter, sorting or omitted fields
 
-	kind    Kind
+	kind    ListKind
 	filters []filter
 	sort    string // the field to sort by; "" keeps the source's order
 	reverse bool
@@ -25,8 +25,8 @@ type Query struct {
 }
 
 // Ask parses r's query.
-func (k Kind) Ask(r *http.Request) (q Query, err error) {
-	q = Query{kind: k}
+func (k ListKind) Ask(r *http.Request) (q ListQuery, err error) {
+	q = ListQuery{kind: k}
 	if q.Limit, err = count(r, "limit", "Limit cannot be negative", math.MaxInt); err != nil {
 		return q, err
 	}
@@ -76,7 +76,7 @@ func count(r *http.Request, name, negative string, fallback int) (int, error) {
 }
 
 // Filter returns a predicate that applies one field filter, in list syntax, to a single object.
-func (k Kind) Filter(name, input string) (fits func(raw []byte) bool, err error) {
+func (k ListKind) Filter(name, input string) (fits func(raw []byte) bool, err error) {
 	if k.fields[name] == "" && !(k.params && allHaveOperators([]string{input})) {
 		return nil, model.Problemf(model.Malformed, "%s=%q: %s have no such field: expected one of %q", name, input, k.Name, k.names)
 	}
@@ -88,10 +88,10 @@ func (k Kind) Filter(name, input string) (fits func(raw []byte) bool, err error)
 }
 
 // Plain reports whether q wants unmodified objects in source order. It may still ask for a page.
-func (q Query) Plain() bool {
+func (q ListQuery) Plain() bool {
 	return len(q.filters) == 0 && q.sort == "" && !q.reverse && q.Offset == 0 && !q.slim.active()
 }
 
-func (q Query) fits(o object) bool {
+func (q ListQuery) fits(o object) bool {
 	return !slices.ContainsFunc(q.filters, func(f filter) bool { return !f.fits(q.kind.value(o, f.name)) })
 }

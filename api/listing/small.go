@@ -15,24 +15,24 @@ type memoryList struct {
 	read bool
 }
 
-func (s *memoryList) Next() (items []Item, err error) {
+func (s *memoryList) Next() (items []ListItem, err error) {
 	if s.read {
 		return nil, nil
 	}
 	s.read = true
 	for i, raw := range s.all {
-		items = append(items, Item{Key: strconv.Itoa(i), JSON: raw})
+		items = append(items, ListItem{Key: strconv.Itoa(i), JSON: raw})
 	}
 	return items, nil
 }
 
-func (s *memoryList) Item(key string) (Item, bool, error) {
+func (s *memoryList) Item(key string) (ListItem, bool, error) {
 	i, err := strconv.Atoi(key)
-	return Item{Key: key, JSON: s.all[i]}, true, err
+	return ListItem{Key: key, JSON: s.all[i]}, true, err
 }
 
 // Of adds filtering, sorting and paging to a handler that returns a whole list.
-func (k Kind) Of(next rest.Handler) rest.Handler {
+func (k ListKind) Of(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		q, err := k.Ask(r)
 		if err != nil {

@@ -30,8 +30,8 @@ const (
 	maxTime   = 16
 )
 
-// New returns a password's argon2id hash in PHC format. It takes tens of milliseconds and 19 MiB.
-func New(password string) string {
+// HashPassword returns a password's argon2id hash in PHC format. It takes tens of milliseconds and 19 MiB.
+func HashPassword(password string) string {
 	salt := make([]byte, saltSize)
 	rand.Read(salt) // never fails, says crypto/rand
 	c := cost{memory: hashMemory, time: hashTime, lanes: hashLanes}
@@ -47,15 +47,15 @@ func (c cost) format(salt, hash []byte) string {
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, c.memory, c.time, c.lanes, b64(salt), b64(hash))
 }
 
-// Nobody returns a hash that matches no password. It is checked for unknown users, so that their logins take
+// HashOfNobody returns a hash that matches no password. It is checked for unknown users, so that their logins take
 // as long as others.
-func Nobody() string {
+func HashOfNobody() string {
 	c := cost{memory: hashMemory, time: hashTime, lanes: hashLanes}
 	return c.format(make([]byte, saltSize), make([]byte, hashSize))
 }
 
-// Fits reports whether password matches a hash in PHC format.
-func Fits(phc, password string) (bool, error) {
+// PasswordFits reports whether password matches a hash in PHC format.
+func PasswordFits(phc, password string) (bool, error) {
 	c, salt, want, err := parsePHC(phc)
 	if err != nil {
 		return false, err

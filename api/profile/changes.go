@@ -27,7 +27,7 @@ type changeRequest struct {
 }
 
 // ChangeParams changes params if they have the values that the caller expects.
-func (a *Routes) ChangeParams(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) ChangeParams(_ http.Header, r *http.Request) (int, any, error) {
 	changes, err := readChanges(r)
 	if err != nil {
 		return 0, nil, err
@@ -98,7 +98,7 @@ func describeChange(i int, c fsm.ParamChange) string {
 
 // explainConflict returns an error that names the refused change, as far as the current records show it. It does not
 // include values.
-func (a *Routes) explainConflict(changes fsm.ParamsChange) error {
+func (a *ProfileRoutes) explainConflict(changes fsm.ParamsChange) error {
 	i, err := fsm.Find(a.Records, (*fsm.View).Misfit, changes)
 	c := changes.Changes[i]
 	switch {

@@ -16,10 +16,10 @@ import (
 const listPiece = 1 << 20
 
 // Kind returns the fields that profiles can be filtered by.
-func Kind() listing.Kind { return listing.Of[model.Profile]("profiles", "Name") }
+func Kind() listing.ListKind { return listing.ListKindOf[model.Profile]("profiles", "Name") }
 
 // List returns the profiles that match the query. An unfiltered list is sent as stored.
-func (a *Routes) List(h http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) List(h http.Header, r *http.Request) (int, any, error) {
 	q, err := Kind().Ask(r)
 	if err != nil {
 		return 0, nil, err
@@ -72,9 +72,9 @@ func (l *list) answer(h http.Header, paged bool) (int, any, error) {
 		}
 	}
 	if paged {
-		listing.Count(h, count)
+		listing.SetCount(h, count)
 	} else {
-		listing.CountAll(h, count, count)
+		listing.SetCountOfAll(h, count, count)
 	}
 	if l.over {
 		return http.StatusOK, rest.TaggedJSON(first), nil
@@ -147,24 +147,24 @@ func (l *list) render(some []fsm.ProfileJSON) (piece []byte) {
 	return piece
 }
 
-// source adapts the list to listing.Source, for filtered queries.
+// source adapts the list to listing.ListSource, for filtered queries.
 type source struct {
 	list    *list
 	profile func(name string) (model.Profile, error)
 }
 
-func (s *source) Next() (items []listing.Item, err error) {
+func (s *source) Next() (items []listing.ListItem, err error) {
 	if s.list.over {
 		return nil, nil
 	}
 	some, err := s.list.next()
 	for _, p := range some {
-		items = append(items, listing.Item{Key: p.Name, JSON: p.JSON})
+		items = append(items, listing.ListItem{Key: p.Name, JSON: p.JSON})
 	}
 	return items, err
 }
 
-func (s *source) Item(name string) (item listing.Item, ok bool, err error) {
+func (s *source) Item(name string) (item listing.ListItem, ok bool, err error) {
 	p, err := s.profile(name)
 	if model.KindOf(err) == model.NotFound {
 		return item, false, nil
@@ -173,7 +173,7 @@ func (s *source) Item(name string) (item listing.Item, ok bool, err error) {
 		return item, false, err
 	}
 	raw, err := fsm.ProfileForPeople(p)
-	return listing.Item{Key: name, JSON: raw.JSON}, true, err
+	return listing.ListItem{Key: name, JSON: raw.JSON}, true, err
 }
 
 func (s *source) Names() (names []string, err error) {

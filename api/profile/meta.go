@@ -8,13 +8,13 @@ import (
 )
 
 // Meta returns a profile's client-defined metadata.
-func (a *Routes) Meta(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Meta(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.Profile(rest.Name(r))
 	return http.StatusOK, p.Meta, err
 }
 
 // PatchMeta patches a profile's metadata.
-func (a *Routes) PatchMeta(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) PatchMeta(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (model.Profile, error) {
 		p := was
 		p.Meta = nil
@@ -24,7 +24,7 @@ func (a *Routes) PatchMeta(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // Actions returns an empty list, since profiles have no actions.
-func (a *Routes) Actions(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Actions(_ http.Header, r *http.Request) (int, any, error) {
 	_, err := a.Profile(rest.Name(r))
 	return http.StatusOK, []rest.Empty{}, err
 }

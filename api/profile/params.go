@@ -27,13 +27,13 @@ func paramKey(r *http.Request) (string, error) {
 	return key, nil
 }
 
-func (a *Routes) Params(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Params(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.Profile(rest.Name(r))
 	return http.StatusOK, p.Params, err
 }
 
 // ReplaceParams replaces all params and returns them.
-func (a *Routes) ReplaceParams(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) ReplaceParams(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return 0, nil, err
@@ -49,7 +49,7 @@ func (a *Routes) ReplaceParams(_ http.Header, r *http.Request) (int, any, error)
 }
 
 // Param returns a param's bare value, or null if the profile lacks it.
-func (a *Routes) Param(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Param(_ http.Header, r *http.Request) (int, any, error) {
 	key, err := paramKey(r)
 	if err != nil {
 		return 0, nil, err
@@ -59,7 +59,7 @@ func (a *Routes) Param(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // param returns a param's value, or nil if the profile lacks it.
-func (a *Routes) param(name, key string) (value any, err error) {
+func (a *ProfileRoutes) param(name, key string) (value any, err error) {
 	if name == model.TrackingProfile {
 		p, err := a.Tracking()
 		return p.Params[key], err
@@ -72,7 +72,7 @@ func (a *Routes) param(name, key string) (value any, err error) {
 	return value, profileError(name, err)
 }
 
-func (a *Routes) SetParam(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) SetParam(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	key, err := paramKey(r)
 	if err != nil {
@@ -92,7 +92,7 @@ func (a *Routes) SetParam(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // RemoveParam deletes a param and returns its last value.
-func (a *Routes) RemoveParam(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) RemoveParam(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	key, err := paramKey(r)
 	if err != nil {
@@ -108,7 +108,7 @@ func (a *Routes) RemoveParam(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, old, aboutParam(name, key, a.remove(r, name, key))
 }
 
-func (a *Routes) remove(r *http.Request, name, key string) error {
+func (a *ProfileRoutes) remove(r *http.Request, name, key string) error {
 	err := a.Write(r, fsm.OpParamRemove, fsm.ParamRemove{Profile: name, Key: key})
 	return err
 }

@@ -14,7 +14,7 @@ import (
 const patchTries = 10
 
 // Patch patches a profile and returns the result.
-func (a *Routes) Patch(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Patch(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (p model.Profile, err error) {
 		err = patch.Apply(was, &p)
 		if err == nil && p.Name != was.Name {
@@ -27,7 +27,7 @@ func (a *Routes) Patch(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // PatchParams patches a profile's params.
-func (a *Routes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (model.Profile, error) {
 		p := was
 		p.Params = nil
@@ -38,7 +38,7 @@ func (a *Routes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
 
 // patched applies r's patch to the stored profile. After a concurrent change it applies the patch again to
 // the new state, so the patch's test operations are checked again too.
-func (a *Routes) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
+func (a *ProfileRoutes) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return p, err
@@ -67,7 +67,7 @@ func withProfileName(name string, err error) error {
 	return err
 }
 
-func (a *Routes) patchOnce(r *http.Request, apply func(model.Profile) (model.Profile, error)) (p model.Profile, err error) {
+func (a *ProfileRoutes) patchOnce(r *http.Request, apply func(model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	var was model.Profile
 	var digest string
 	err = a.Records.View(func(v *fsm.View) (err error) {

@@ -19,8 +19,8 @@ type Records interface {
 	View(read func(*fsm.View) error) error
 }
 
-// Config holds the routes' dependencies.
-type Config struct {
+// ProfileConfig holds the routes' dependencies.
+type ProfileConfig struct {
 	Records Records
 	// Write commits a command in the name of r's caller.
 	Write func(r *http.Request, op fsm.Op, body any) error
@@ -32,17 +32,19 @@ type Config struct {
 	TrackingPage func() (rest.Page, error)
 }
 
-// Routes serves profiles and their params.
-type Routes struct {
-	Config
+// ProfileRoutes serves profiles and their params.
+type ProfileRoutes struct {
+	ProfileConfig
 	sizeLimiter *sizeLimiter
 }
 
-// New returns the routes.
-func New(c Config) Routes { return Routes{Config: c, sizeLimiter: newSizeLimiter(c.Records)} }
+// NewProfileRoutes returns the routes.
+func NewProfileRoutes(c ProfileConfig) ProfileRoutes {
+	return ProfileRoutes{ProfileConfig: c, sizeLimiter: newSizeLimiter(c.Records)}
+}
 
 // Profile returns a stored profile, or the tracking profile, by name.
-func (a *Routes) Profile(name string) (p model.Profile, err error) {
+func (a *ProfileRoutes) Profile(name string) (p model.Profile, err error) {
 	if name == model.TrackingProfile {
 		return a.Tracking()
 	}
@@ -70,7 +72,7 @@ func writable(name string) error {
 	return nil
 }
 
-func (a *Routes) Get(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Get(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if name == model.TrackingProfile {
 		p, err := a.TrackingPage()
@@ -107,7 +109,7 @@ func readProfile(r *http.Request) (p model.Profile, err error) {
 	return p, nil
 }
 
-func (a *Routes) Create(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Create(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := readProfile(r)
 	if err != nil {
 		return 0, nil, err
@@ -122,7 +124,7 @@ func (a *Routes) Create(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusCreated, p, profileError(p.Name, err)
 }
 
-func (a *Routes) Put(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Put(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return 0, nil, err
@@ -142,12 +144,12 @@ func (a *Routes) Put(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // replace calls commit, unless p would be too large.
-func (a *Routes) replace(p model.Profile, commit func() error) error {
+func (a *ProfileRoutes) replace(p model.Profile, commit func() error) error {
 	return a.sizeLimiter.write(map[string]sizeFunc{p.Name: replaced(func(is *model.Profile) { *is = p })}, commit)
 }
 
 // Delete removes a profile and returns its last state.
-func (a *Routes) Delete(_ http.Header, r *http.Request) (int, any, error) {
+func (a *ProfileRoutes) Delete(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return 0, nil, err

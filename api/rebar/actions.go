@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Runner starts jobs.
-type Runner interface {
+// ActionRunner starts jobs.
+type ActionRunner interface {
 	// Known returns the names of all actions.
 	Known() []string
 	// Trigger runs an action. made is false if it resumes an existing job.
@@ -31,7 +31,7 @@ func actionOf(name string) action {
 }
 
 // Actions lists the jobs that an operator can start.
-func (a *Routes) Actions(http.Header, *http.Request) (int, any, error) {
+func (a *RebarRoutes) Actions(http.Header, *http.Request) (int, any, error) {
 	all := []action{}
 	for _, name := range a.Runner.Known() {
 		all = append(all, actionOf(name))
@@ -40,7 +40,7 @@ func (a *Routes) Actions(http.Header, *http.Request) (int, any, error) {
 }
 
 // Action returns one action.
-func (a *Routes) Action(_ http.Header, r *http.Request) (int, any, error) {
+func (a *RebarRoutes) Action(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
 	if !slices.Contains(a.Runner.Known(), name) {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found").About("actions", name)
@@ -49,7 +49,7 @@ func (a *Routes) Action(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // Run starts an action and returns its job.
-func (a *Routes) Run(h http.Header, r *http.Request) (int, any, error) {
+func (a *RebarRoutes) Run(h http.Header, r *http.Request) (int, any, error) {
 	params := map[string]any{}
 	if err := rest.ReadStrict(r, &params); err != nil {
 		return 0, nil, err

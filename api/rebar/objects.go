@@ -16,7 +16,7 @@ func absent() []string {
 }
 
 // Objects returns the types that can be listed.
-func (a *Routes) Objects(http.Header, *http.Request) (int, any, error) {
+func (a *RebarRoutes) Objects(http.Header, *http.Request) (int, any, error) {
 	all := absent()
 	for _, k := range a.Kinds {
 		all = append(all, k.Name)
@@ -25,20 +25,20 @@ func (a *Routes) Objects(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, all, nil
 }
 
-// Absent returns the empty list for a type that Theseus lacks.
-func Absent(h http.Header, r *http.Request) (int, any, error) {
+// AbsentType returns the empty list for a type that Theseus lacks.
+func AbsentType(h http.Header, r *http.Request) (int, any, error) {
 	if r.PathValue("type") == "prefs" { // in Digital Rebar, prefs is an object of settings, not a list
 		return http.StatusOK, rest.Empty{}, nil
 	}
 	if !slices.Contains(absent(), r.PathValue("type")) {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found")
 	}
-	listing.CountAll(h, 0, 0)
+	listing.SetCountOfAll(h, 0, 0)
 	return http.StatusOK, rest.TaggedJSON([]byte("[]\n")), nil
 }
 
 // Indexes returns the fields that each type can be filtered and sorted by.
-func (a *Routes) Indexes(http.Header, *http.Request) (int, any, error) {
+func (a *RebarRoutes) Indexes(http.Header, *http.Request) (int, any, error) {
 	all := map[string]map[string]listing.Index{}
 	for _, name := range absent() {
 		all[name] = map[string]listing.Index{}
@@ -50,12 +50,12 @@ func (a *Routes) Indexes(http.Header, *http.Request) (int, any, error) {
 }
 
 // Index returns those fields for one type.
-func (a *Routes) Index(_ http.Header, r *http.Request) (int, any, error) {
+func (a *RebarRoutes) Index(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("type")
 	if slices.Contains(absent(), name) {
 		return http.StatusOK, rest.Empty{}, nil
 	}
-	i := slices.IndexFunc(a.Kinds, func(k listing.Kind) bool { return k.Name == name })
+	i := slices.IndexFunc(a.Kinds, func(k listing.ListKind) bool { return k.Name == name })
 	if i < 0 {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found").About("indexes", name)
 	}

@@ -10,26 +10,26 @@ import (
 	"github.com/theseusd/theseus/internal/member/logtail"
 )
 
-// Process gives access to this member's log and certificate.
-type Process interface {
+// RebarProcess gives access to this member's log and certificate.
+type RebarProcess interface {
 	// Log returns the most recent log lines, oldest first.
 	Log() []logtail.Line
 	// Certificate returns the API's server certificate.
 	Certificate() (*tls.Certificate, error)
 }
 
-// Config holds the routes' dependencies.
-type Config struct {
-	Kinds   []listing.Kind // the object types that exist
-	Runner  Runner
-	Process Process
+// RebarConfig holds the routes' dependencies.
+type RebarConfig struct {
+	Kinds   []listing.ListKind // the object types that exist
+	Runner  ActionRunner
+	Process RebarProcess
 }
 
-// Routes serves Digital Rebar's clients.
-type Routes struct{ Config }
+// RebarRoutes serves Digital Rebar's clients.
+type RebarRoutes struct{ RebarConfig }
 
 // Logs returns this member's most recent log lines.
-func (a *Routes) Logs(http.Header, *http.Request) (int, any, error) {
+func (a *RebarRoutes) Logs(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, a.Process.Log(), nil
 }
 
@@ -37,7 +37,7 @@ func (a *Routes) Logs(http.Header, *http.Request) (int, any, error) {
 type certificate struct{ Cert, Key []byte }
 
 // Certificate returns the API's server certificate.
-func (a *Routes) Certificate(http.Header, *http.Request) (int, any, error) {
+func (a *RebarRoutes) Certificate(http.Header, *http.Request) (int, any, error) {
 	c, err := a.Process.Certificate()
 	if err != nil {
 		return 0, nil, err

@@ -72,19 +72,19 @@ func (patch Patch) merge(doc any) (any, error) {
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "read the patch: expected an object, or a list of operations: %v", err)
 	}
-	return jsonpatch.Merge(doc, changes), nil
+	return jsonpatch.MergePatch(doc, changes), nil
 }
 
 // operate applies the operations in order. None may make doc larger than limit bytes.
 func (patch Patch) operate(doc any, limit int) (any, error) {
-	var all []jsonpatch.Operation
+	var all []jsonpatch.PatchOperation
 	err := strictjson.Decode(patch, &all)
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "read the patch: %v", err)
 	}
 	for i, one := range all {
 		switch doc, err = one.Apply(doc); {
-		case errors.Is(err, jsonpatch.ErrTestFailed):
+		case errors.Is(err, jsonpatch.ErrPatchTestFailed):
 			var shown bytes.Buffer
 			err := json.Indent(&shown, patch, "", "  ")
 			return nil, errors.Join(err, &model.Problem{Kind: model.Conflict, Messages: []string{

@@ -26,21 +26,21 @@ const (
 	retryDelay    = time.Second      // after a failure; also the minimum time between checks
 )
 
-// Config holds an Authority's dependencies.
-type Config struct {
+// AuthorityConfig holds an Authority's dependencies.
+type AuthorityConfig struct {
 	Issuer
 	Raft    *consensus.Raft
 	Calls   *port.Calls
 	Router  *route.Router
-	Commits *commit.Client
+	Commits *commit.Committer
 	Log     *slog.Logger
 }
 
 // Authority manages the API CAs on one member.
-type Authority struct{ Config }
+type Authority struct{ AuthorityConfig }
 
-// New returns an Authority and registers its call handlers.
-func New(c Config) *Authority {
+// NewAuthority returns an Authority and registers its call handlers.
+func NewAuthority(c AuthorityConfig) *Authority {
 	a := &Authority{c}
 	c.Calls.Handle(pathCertify, a.answerCertify)
 	c.Calls.Handle(pathChange, a.answerChange)

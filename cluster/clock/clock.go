@@ -27,8 +27,8 @@ const (
 	path  = "/ping"          // any path works: only the Date header is used
 )
 
-// Config holds a Watch's dependencies.
-type Config struct {
+// ClockConfig holds a ClockWatch's dependencies.
+type ClockConfig struct {
 	Keys  *pki.Keys
 	Raft  *consensus.Raft
 	Store *store.Store
@@ -36,19 +36,19 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Watch compares the clock of one member with those of the others.
-type Watch struct {
-	Config
+// ClockWatch compares the clock of one member with those of the others.
+type ClockWatch struct {
+	ClockConfig
 	issue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
 }
 
 // Check compares the local clock with those of the voters and a few observers. If the local clock is wrong, Issues
 // reports the problem from then on.
-func (w *Watch) Check(ctx context.Context) {
+func (w *ClockWatch) Check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	own, began := w.Keys.Clock.Own(), time.Now()
-	others := panel.Of(w.Raft.Servers(), w.Self)
+	others := panel.PanelOf(w.Raft.Servers(), w.Self)
 	readings := w.readClocks(ctx, others)
 	issue, group := "", agreed(readings, len(others)+1)
 	switch {
@@ -69,14 +69,14 @@ func (w *Watch) Check(ctx context.Context) {
 }
 
 // Issues returns the clock problem found by Check, if any.
-func (w *Watch) Issues() []string {
+func (w *ClockWatch) Issues() []string {
 	if issue := w.issue.Load(); issue != nil && *issue != "" {
 		return []string{*issue}
 	}
 	return nil
 }
 
-func (w *Watch) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
+func (w *ClockWatch) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
 	var mu sync.Mutex // guards all
 	var wg sync.WaitGroup
 	names := w.memberNames()
@@ -97,7 +97,7 @@ func (w *Watch) readClocks(ctx context.Context, others []consensus.Server) (all 
 }
 
 // memberNames returns the names of the recorded members, by ID.
-func (w *Watch) memberNames() map[string]string {
+func (w *ClockWatch) memberNames() map[string]string {
 	names := map[string]string{}
 	members, err := fsm.Read(w.Store, (*fsm.View).Members)
 	for _, m := range members {
@@ -111,7 +111,7 @@ func (w *Watch) memberNames() map[string]string {
 
 // readClock returns a member's clock offset, using the Date header of its response. The local clock may be
 // wrong, so the member's certificate is verified as of the middle of its validity period.
-func (w *Watch) readClock(ctx context.Context, id, address string) (ahead time.Duration, err error) {
+func (w *ClockWatch) readClock(ctx context.Context, id, address string) (ahead time.Duration, err error) {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return w.Keys.DialAt(ctx, address, port.ProtocolCall, id, func(c *x509.Certificate) time.Time { return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 2) })
 	}

@@ -26,7 +26,7 @@ func ActorOf(ctx context.Context) (a model.Actor, some bool) {
 
 // Note adds an audit entry, attributed to the actor in ctx, for an action that has no log command. It does
 // nothing if there is no actor, or no audit trail yet.
-func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) error {
+func (c *Committer) Note(ctx context.Context, class model.AuditClass, what string) error {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
 		return err
@@ -39,7 +39,7 @@ func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) 
 }
 
 // withActor attributes a command to ctx's actor, and binds it to the state that the actor has confirmed.
-func (c *Client) withActor(ctx context.Context, command fsm.Command) (fsm.Command, error) {
+func (c *Committer) withActor(ctx context.Context, command fsm.Command) (fsm.Command, error) {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
 		return command, err
@@ -65,7 +65,7 @@ func settle(ctx context.Context, a fsm.Answer) error {
 
 // audited returns the actor in ctx and the protocol level, which determines the audit format. The boolean is
 // false if there is no actor, or no cluster record yet: the audit trail starts with that record.
-func (c *Client) audited(ctx context.Context) (a model.Actor, level int, some bool, err error) {
+func (c *Committer) audited(ctx context.Context) (a model.Actor, level int, some bool, err error) {
 	if a, some = ActorOf(ctx); !some {
 		return a, 0, false, nil
 	}

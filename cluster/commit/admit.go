@@ -16,7 +16,7 @@ import (
 // stop every member at every start.
 //
 // The leader checks its own proposals too, because their contents come from clients.
-func (c *Client) admit(ctx context.Context, from string, data []byte) ([]byte, error) {
+func (c *Committer) admit(ctx context.Context, from string, data []byte) ([]byte, error) {
 	if skipsAdmission() {
 		return data, nil
 	}
@@ -41,14 +41,14 @@ func (c *Client) admit(ctx context.Context, from string, data []byte) ([]byte, e
 
 // refusePoison logs and returns the error for a proposed entry that would stop the members if it were
 // committed.
-func (c *Client) refusePoison(from string, why error) error {
+func (c *Committer) refusePoison(from string, why error) error {
 	name := c.nameOf(from)
 	c.warn(name, "would stop every member", why)
 	return model.Problemf(model.Refused, "refuse the command that member %s proposed: it would stop every member: %v: nothing has changed; check which version %s runs, and who controls it", name, why, name)
 }
 
 // warn logs a refused proposal, with a rate limit.
-func (c *Client) warn(name, command string, why error) {
+func (c *Committer) warn(name, command string, why error) {
 	if times, due := c.refused.Due(name + " " + command); due {
 		c.Log.Warn("refused a member's proposal", "proposed-by", name, "command", command, "times", times, "reason", why)
 	}
@@ -56,7 +56,7 @@ func (c *Client) warn(name, command string, why error) {
 
 // authorize refuses commands that the member may not propose. The proposer may have applied more entries than
 // the leader, so a refusal is rechecked after the leader has applied all commits.
-func (c *Client) authorize(ctx context.Context, from string, data []byte) ([]byte, error) {
+func (c *Committer) authorize(ctx context.Context, from string, data []byte) ([]byte, error) {
 	entry, err := c.authorized(from, data)
 	var refused *authz.RefusedError
 	if !errors.As(err, &refused) {
@@ -73,7 +73,7 @@ func (c *Client) authorize(ctx context.Context, from string, data []byte) ([]byt
 	return nil, model.Problemf(model.Refused, "refuse the command that member %s proposed: %v", name, refused)
 }
 
-func (c *Client) authorized(from string, data []byte) (entry []byte, err error) {
+func (c *Committer) authorized(from string, data []byte) (entry []byte, err error) {
 	by := authz.Proposer{ID: from, Leads: from == c.Self}
 	err = c.Store.View(func(v *fsm.View) error {
 		if !by.Leads { // the leader's own commands already name the member that received the request
@@ -88,7 +88,7 @@ func (c *Client) authorized(from string, data []byte) (entry []byte, err error) 
 }
 
 // nameOf returns a member's name, or its ID if it has no record.
-func (c *Client) nameOf(id string) string {
+func (c *Committer) nameOf(id string) string {
 	if m, err := fsm.Find(c.Store, (*fsm.View).Member, id); err == nil {
 		return m.Name
 	}

@@ -21,8 +21,8 @@ const (
 	pathReadIndex = "/read-index"
 )
 
-// Config holds a Client's dependencies.
-type Config struct {
+// CommitConfig holds a Committer's dependencies.
+type CommitConfig struct {
 	Raft   *consensus.Raft
 	Calls  *port.Calls
 	Health *health.Health
@@ -33,10 +33,10 @@ type Config struct {
 	Log    *slog.Logger
 }
 
-// Client performs a member's writes and consistent reads. On the leader it also serves the other members'
+// Committer performs a member's writes and consistent reads. On the leader it also serves the other members'
 // Clients.
-type Client struct {
-	Config
+type Committer struct {
+	CommitConfig
 	rules   authz.Table
 	refused port.Tally
 
@@ -44,10 +44,10 @@ type Client struct {
 	leading *round.Rounds[position] // on the leader, batches the reads of all members
 }
 
-// New returns a Client and registers its call handlers.
-func New(conf Config) *Client {
-	c := &Client{Config: conf, rules: authz.NewTable()}
-	c.reads, c.leading = round.Of(c.catchUp), round.Of(c.readHere)
+// NewCommitter returns a Committer and registers its call handlers.
+func NewCommitter(conf CommitConfig) *Committer {
+	c := &Committer{CommitConfig: conf, rules: authz.NewTable()}
+	c.reads, c.leading = round.RoundsOf(c.catchUp), round.RoundsOf(c.readHere)
 	c.Calls.Handle(pathPropose, c.answerPropose)
 	c.Calls.Handle(pathPacked, c.answerPacked)
 	c.Calls.Handle(pathAwait, c.answerAwait)

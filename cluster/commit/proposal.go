@@ -22,7 +22,7 @@ const lifetime = fsm.AnswersKept / 2
 // and overwrite newer writes. So a proposal carries a log index from before its first copy could have been
 // appended, and the leader rejects the proposal once that index is too old (S19).
 type proposal struct {
-	*Client
+	*Committer
 	what    string // the operation, for error messages
 	data    []byte
 	packed  []byte // a shorter form of a chunk, or nil

@@ -19,7 +19,7 @@ import (
 // up to ten seconds for a leader. An operator's command fails immediately if there has been no leader for
 // longer than that. A repeated command has the same request ID, so it gets the same answer and is not applied
 // twice.
-func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, err error) {
+func (c *Committer) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Router.Limit())
 	defer cancel()
 	if dropped(command) {
@@ -61,7 +61,7 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 const chunkTimeout = 30 * time.Second
 
 // ProposeChunk commits a chunk of a package, without waiting for it to be applied locally. It is idempotent.
-func (c *Client) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
+func (c *Committer) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
 	packed, err := c.Raft.Chunks.Pack(chunk) // before the deadline begins: the first call reads the whole previous package
 	if err != nil && chunk.Number == 0 {
 		c.Log.Warn("sending the whole package instead of its changes", "reason", err)
@@ -80,10 +80,10 @@ type reply struct {
 	ExpiredAt uint64 `json:"expiredAt,omitempty"` // if not 0, the proposal expired at this commit index and was not appended
 }
 
-func (c *Client) append(ctx context.Context, p proposal) (fsm.Answer, consensus.Word, error) {
+func (c *Committer) append(ctx context.Context, p proposal) (fsm.Answer, consensus.Word, error) {
 	var r reply
 	var by string
-	p.Client = c
+	p.Committer = c
 	err := c.Router.Through(ctx, p.what, func(ctx context.Context, leader string) (err error) {
 		by = leader
 		r, err = p.attempt(ctx, leader)
@@ -94,7 +94,7 @@ func (c *Client) append(ctx context.Context, p proposal) (fsm.Answer, consensus.
 
 // applyHere appends a member's proposal if this member is the leader. The proposal's age is counted from the
 // log index in after. packed is the packed form of a chunk, or nil.
-func (c *Client) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
+func (c *Committer) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
 	if !c.Raft.Leading() {
 		return reply{}, c.Raft.NotLeader()
 	}
@@ -115,13 +115,13 @@ func (c *Client) applyHere(ctx context.Context, from string, after uint64, data,
 	return reply{Answer: a}, err
 }
 
-func (c *Client) answerPropose(ctx context.Context, peer string, data []byte) (any, error) {
+func (c *Committer) answerPropose(ctx context.Context, peer string, data []byte) (any, error) {
 	return c.applyFor(ctx, peer, data, nil)
 }
 
 // If it cannot unpack the chunk, answerPacked returns NotFound, the same error that an older release without
 // this call returns.
-func (c *Client) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
+func (c *Committer) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
 	data, err := c.Raft.Chunks.Unpack(packed)
 	if err != nil {
 		return nil, model.Problemf(model.NotFound, "%v", err)
@@ -130,7 +130,7 @@ func (c *Client) answerPacked(ctx context.Context, peer string, packed []byte) (
 }
 
 // applyFor handles a proposal from another member.
-func (c *Client) applyFor(ctx context.Context, peer string, data, packed []byte) (r reply, err error) {
+func (c *Committer) applyFor(ctx context.Context, peer string, data, packed []byte) (r reply, err error) {
 	after := uint64(math.MaxUint64) // the proposal never expires, because older builds send no index and do not understand ExpiredAt
 	if tag := port.Tag(ctx); tag != "" {
 		if after, err = strconv.ParseUint(tag, 10, 64); err != nil {

@@ -13,7 +13,7 @@ import (
 
 // ReadIndex waits until the local store has every commit from before the call, which makes a following read
 // linearizable. Concurrent callers share one request to the leader, sent after they all arrived.
-func (c *Client) ReadIndex(ctx context.Context) error {
+func (c *Committer) ReadIndex(ctx context.Context) error {
 	ctx, span := trace.Start(ctx, trace.Internal, "read consistently")
 	_, err := c.reads.Ask(ctx)
 	span.Done(err)
@@ -25,10 +25,10 @@ func (c *Client) ReadIndex(ctx context.Context) error {
 
 // readLimit returns a timeout slightly shorter than the callers', so that the shared request fails first
 // and the callers get the cause of the delay, not a bare timeout.
-func (c *Client) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
+func (c *Committer) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
 
 // catchUp gets the leader's commit index and waits until the store has applied it.
-func (c *Client) catchUp() (committed position, err error) {
+func (c *Committer) catchUp() (committed position, err error) {
 	var by string
 	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
 	defer cancel()
@@ -50,7 +50,7 @@ func (c *Client) catchUp() (committed position, err error) {
 }
 
 // committedBy asks the presumed leader for its commit index.
-func (c *Client) committedBy(ctx context.Context, leader string) (committed position, err error) {
+func (c *Committer) committedBy(ctx context.Context, leader string) (committed position, err error) {
 	if leader == c.Self {
 		return c.leading.Ask(ctx)
 	}
@@ -69,7 +69,7 @@ type readIndexRequest struct {
 	Learns bool `json:"learns,omitempty"` // true if the caller passes the response to its Raft; older builds wait for the next append instead
 }
 
-func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) (any, error) {
+func (c *Committer) answerReadIndex(ctx context.Context, peer string, body []byte) (any, error) {
 	var q readIndexRequest
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the read-index request: %w", err)
@@ -92,7 +92,7 @@ func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) 
 //
 // Reads can share a round only if they all began before the voters were asked. A read that arrives during a
 // round waits for the next. Otherwise a suspended leader could give it a stale index.
-func (c *Client) readHere() (position, error) {
+func (c *Committer) readHere() (position, error) {
 	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
 	defer cancel()
 	term, leading := c.Raft.LeadingTerm()
@@ -107,12 +107,12 @@ func (c *Client) readHere() (position, error) {
 }
 
 // AwaitMember waits until another member has applied everything committed so far.
-func (c *Client) AwaitMember(ctx context.Context, id string) error {
+func (c *Committer) AwaitMember(ctx context.Context, id string) error {
 	c.Raft.Hurry(id)
 	return c.Calls.Call(ctx, id, pathAwait, position{Index: c.Raft.CommitIndex()}, nil)
 }
 
-func (c *Client) answerAwait(ctx context.Context, _ string, body []byte) (any, error) {
+func (c *Committer) answerAwait(ctx context.Context, _ string, body []byte) (any, error) {
 	var r position
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the index to wait for: %w", err)

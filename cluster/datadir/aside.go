@@ -160,7 +160,7 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 	if err != nil {
 		return nil, fmt.Errorf("join %s: %w", j.URL, err)
 	}
-	fingerprint, _, err := join.SplitToken(j.Token)
+	fingerprint, _, err := join.SplitJoinToken(j.Token)
 	if err != nil || slices.Contains(mine, fingerprint) {
 		return nil, nil // an existing member ignores a malformed token
 	}

@@ -28,8 +28,8 @@ func AskForResync(dir string) error {
 
 // resync is the content of resyncFile. It is written before the first file is moved.
 type resync struct {
-	To    string      `json:"to"` // a directory in the data directory
-	Peers []join.Peer `json:"peers"`
+	To    string          `json:"to"` // a directory in the data directory
+	Peers []join.JoinPeer `json:"peers"`
 }
 
 // recordFiles returns the files that a resync replaces.
@@ -102,7 +102,7 @@ func planResync(dir string) (r resync, err error) {
 			if m.ID == self.ID || err != nil {
 				continue
 			}
-			p := join.Peer{ID: m.ID, Raft: m.Raft}
+			p := join.JoinPeer{ID: m.ID, Raft: m.Raft}
 			if c.CAKey == nil { // the peer's key is needed only if no CA authenticates the peer
 				p.Key, err = fsm.Key(v, m.ID)
 			}

@@ -63,7 +63,7 @@ func (t *terms) of(voter string, ask func(string) (uint64, error)) *round.Rounds
 		t.all = map[string]*round.Rounds[uint64]{}
 	}
 	if t.all[voter] == nil {
-		t.all[voter] = round.Of(func() (uint64, error) { return ask(voter) })
+		t.all[voter] = round.RoundsOf(func() (uint64, error) { return ask(voter) })
 	}
 	return t.all[voter]
 }

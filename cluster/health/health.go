@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// Config holds a Health's dependencies.
-type Config struct {
+// HealthConfig holds a Health's dependencies.
+type HealthConfig struct {
 	Raft  *consensus.Raft
 	Calls *port.Calls
 	Store *store.Store
@@ -30,7 +30,7 @@ type Config struct {
 
 // Health is one member's view of the health of all members.
 type Health struct {
-	Config
+	HealthConfig
 	began      time.Time // when this process started or last re-executed
 	notices    notices   // failures reported by other members
 	silence    silence
@@ -42,15 +42,15 @@ type Health struct {
 }
 
 // New returns a Health and registers its call handlers.
-func New(c Config) *Health {
-	h := &Health{Config: c, began: time.Now()}
+func New(c HealthConfig) *Health {
+	h := &Health{HealthConfig: c, began: time.Now()}
 	h.removed.Store(c.WasRemoved)
 	c.Calls.Handle(PathPing, func(context.Context, string, []byte) (any, error) { return h.Pong(), nil })
 	c.Calls.Handle(PathRemoved, h.answerRemoved)
 	c.Calls.Handle(pathUnable, h.answerUnable)
 	c.Calls.Handle(pathSkipped, h.answerSkipped)
 	c.Calls.Handle(pathLost, h.answerLost)
-	c.Calls.Handle(replication.Path, h.answerLagging)
+	c.Calls.Handle(replication.ReplicationPath, h.answerLagging)
 	c.Calls.WhenTurnedAway(h.TurnedAway)
 	return h
 }

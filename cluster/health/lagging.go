@@ -14,14 +14,14 @@ import (
 // answerLagging reports which members are not appending entries. The answer comes from the leader, which
 // knows this even for members that run an older release.
 func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any, error) {
-	var q replication.Question
+	var q replication.ReplicationQuestion
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the replication request: %w", err)
 	}
 	if q.Forwarded {
 		return h.lagging(ctx, q.Members)
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*replication.Limit)
+	ctx, cancel := context.WithTimeout(ctx, 2*replication.ReplicationLimit)
 	defer cancel()
 	q.Forwarded = true
 	for {
@@ -29,8 +29,8 @@ func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any,
 		if err != nil {
 			return nil, err
 		}
-		var a replication.Answer
-		err = h.Calls.Call(ctx, leader, replication.Path, q, &a)
+		var a replication.ReplicationAnswer
+		err = h.Calls.Call(ctx, leader, replication.ReplicationPath, q, &a)
 		if !errors.As(err, new(*port.NotLeaderError)) && !errors.As(err, new(*port.UnreachableError)) {
 			return a, err
 		}
@@ -40,8 +40,8 @@ func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any,
 	}
 }
 
-func (h *Health) lagging(ctx context.Context, ids []string) (a replication.Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, replication.Limit)
+func (h *Health) lagging(ctx context.Context, ids []string) (a replication.ReplicationAnswer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, replication.ReplicationLimit)
 	defer cancel()
 	a.Lagging, err = h.Raft.Lagging(ctx, ids)
 	return a, err

@@ -107,7 +107,7 @@ func (h *Health) notifyUnable(ctx context.Context, reason string) {
 	ctx, cancel := context.WithTimeout(ctx, PingLimit)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, s := range panel.Of(h.Raft.Servers(), h.Self.ID) {
+	for _, s := range panel.PanelOf(h.Raft.Servers(), h.Self.ID) {
 		wg.Go(func() {
 			// Ignore errors: the notice is repeated, and older builds do not know the call.
 			_ = h.Calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)

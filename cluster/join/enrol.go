@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Path is the API path for a Request.
-const Path = "/api/v3/system/consensus/enroll"
+// JoinPath is the API path for a JoinRequest.
+const JoinPath = "/api/v3/system/consensus/enroll"
 
 const (
 	enrolTimeout = time.Minute            // covers the startup of the member at the join URL
@@ -31,14 +31,14 @@ const (
 
 // Enrol sends r to the API at the invitation's URL, after verifying that the server belongs to the token's
 // cluster.
-func Enrol(ctx context.Context, j Invitation, r Request, log *slog.Logger) (Answer, error) {
-	fingerprint, _, err := SplitToken(j.Token)
+func Enrol(ctx context.Context, j Invitation, r JoinRequest, log *slog.Logger) (JoinAnswer, error) {
+	fingerprint, _, err := SplitJoinToken(j.Token)
 	if err != nil {
-		return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
+		return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 	}
-	to, err := url.JoinPath(j.URL, Path)
+	to, err := url.JoinPath(j.URL, JoinPath)
 	if err != nil {
-		return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
+		return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 	}
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{
 		MinVersion:         tls.VersionTLS12,
@@ -55,11 +55,11 @@ func Enrol(ctx context.Context, j Invitation, r Request, log *slog.Logger) (Answ
 			return answer, check(answer, r.ID, fingerprint)
 		}
 		if !retryable(err) {
-			return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
+			return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 		log.Warn("waiting for the member at the join URL", "url", j.URL, "error", err)
 		if !sleep.For(ctx, pause) {
-			return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
+			return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 	}
 }
@@ -83,17 +83,17 @@ func verify(chain []*x509.Certificate, fingerprint string) error {
 }
 
 func retryable(err error) bool {
-	return !errors.Is(err, errWrongCluster) && !errors.Is(err, errClock) && !Refused(err)
+	return !errors.Is(err, errWrongCluster) && !errors.Is(err, errClock) && !JoinRefused(err)
 }
 
-// Refused reports whether err is a final refusal of the joiner. Retrying, even with another member, will not
+// JoinRefused reports whether err is a final refusal of the joiner. Retrying, even with another member, will not
 // help.
-func Refused(err error) bool {
+func JoinRefused(err error) bool {
 	kind := model.KindOf(err)
 	return kind != "" && kind != model.Unavailable
 }
 
-func post(ctx context.Context, client *http.Client, to string, r Request) (answer Answer, err error) {
+func post(ctx context.Context, client *http.Client, to string, r JoinRequest) (answer JoinAnswer, err error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return answer, err
@@ -118,7 +118,7 @@ func post(ctx context.Context, client *http.Client, to string, r Request) (answe
 	return answer, json.Unmarshal(raw, &answer)
 }
 
-// refusal converts an API error response to a Problem: Unavailable if a retry may help, and Refused
+// refusal converts an API error response to a Problem: Unavailable if a retry may help, and JoinRefused
 // otherwise.
 func refusal(status int, raw []byte) error {
 	kind := model.Refused
@@ -133,11 +133,11 @@ func refusal(status int, raw []byte) error {
 }
 
 // check returns an error unless an answer matches the token's CA and this member's ID.
-func check(a Answer, id, fingerprint string) error {
+func check(a JoinAnswer, id, fingerprint string) error {
 	if got, err := pki.Fingerprint([]byte(a.CA)); err != nil || got != fingerprint {
 		return fmt.Errorf("join: read the CA in the response: %w", errWrongCluster)
 	}
-	if a.Certificate == "" && len(a.Peers) > 0 && !slices.ContainsFunc(a.Peers, func(p Peer) bool { return p.Key == "" }) {
+	if a.Certificate == "" && len(a.Peers) > 0 && !slices.ContainsFunc(a.Peers, func(p JoinPeer) bool { return p.Key == "" }) {
 		return nil
 	}
 	cert, err := pki.ParseCertificate([]byte(a.Certificate))

@@ -39,8 +39,8 @@ func TestEnrol_WrongClock(t *testing.T) {
 		if off == 0 {
 			fingerprint = strings.Repeat("0a", 32)
 		}
-		token, _ := NewToken(fingerprint)
-		_, err = Enrol(t.Context(), Invitation{URL: api.URL, Token: token}, Request{}, slog.New(slog.DiscardHandler))
+		token, _ := NewJoinToken(fingerprint)
+		_, err = Enrol(t.Context(), Invitation{URL: api.URL, Token: token}, JoinRequest{}, slog.New(slog.DiscardHandler))
 		if err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("clock off by %s: %v", off, err)
 		}

@@ -7,12 +7,12 @@ import (
 )
 
 func FuzzJoinToken(f *testing.F) {
-	good, _ := NewToken(strings.Repeat("0a", 32))
+	good, _ := NewJoinToken(strings.Repeat("0a", 32))
 	f.Add(good)
 	f.Add(strings.Repeat("0a", 32) + ".")
 	f.Add("." + good)
 	f.Fuzz(func(t *testing.T, token string) {
-		fingerprint, secret, err := SplitToken(token)
+		fingerprint, secret, err := SplitJoinToken(token)
 		if err != nil {
 			return
 		}

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Request is a joiner's enrolment request, sent over HTTPS to any member.
-type Request struct {
+// JoinRequest is a joiner's enrolment request, sent over HTTPS to any member.
+type JoinRequest struct {
 	Token       string
 	ID          string
 	Name        string
@@ -21,31 +21,31 @@ type Request struct {
 	CSR         string // PEM; only its public key is used
 }
 
-// Answer holds the credentials and addresses that a joiner needs to contact the members.
-type Answer struct {
+// JoinAnswer holds the credentials and addresses that a joiner needs to contact the members.
+type JoinAnswer struct {
 	CA          string // the API CA, PEM
 	Certificate string // PEM; empty if members authenticate by their recorded keys
 	ClusterID   string
-	Peers       []Peer
+	Peers       []JoinPeer
 	Level       int `json:",omitempty"` // the cluster's protocol level; 0 if not reported
 }
 
-// Peer is a member to ask for admission.
-type Peer struct {
+// JoinPeer is a member to ask for admission.
+type JoinPeer struct {
 	ID   string
 	Raft string
 	Key  string `json:",omitempty"` // its public key
 }
 
-// NewRequest returns the enrolment request for m.
-func NewRequest(m model.Member, token string, csr []byte) Request {
-	return Request{Token: token, ID: m.ID, Name: m.Name, API: m.API, Raft: m.Raft, Version: m.Version,
+// NewJoinRequest returns the enrolment request for m.
+func NewJoinRequest(m model.Member, token string, csr []byte) JoinRequest {
+	return JoinRequest{Token: token, ID: m.ID, Name: m.Name, API: m.API, Raft: m.Raft, Version: m.Version,
 		Image: m.Image, Platform: m.Platform, Incarnation: m.Incarnation, Observer: m.Observer, CSR: string(csr)}
 }
 
 // Check returns an error if the request is invalid. The ID goes into a certificate, so it must not look like
 // a host name.
-func (r Request) Check() error {
+func (r JoinRequest) Check() error {
 	if r.ID == "" || r.Name == "" || r.API == "" || r.Raft == "" || r.Incarnation == "" {
 		return model.Problemf(model.Malformed, "join: ID, Name, API, Raft and Incarnation are required")
 	}
@@ -59,7 +59,7 @@ func (r Request) Check() error {
 }
 
 // Member returns the joiner's member record.
-func (r Request) Member() model.Member {
+func (r JoinRequest) Member() model.Member {
 	return model.Member{ID: r.ID, Name: r.Name, API: r.API, Raft: r.Raft, Version: r.Version,
 		Image: r.Image, Platform: r.Platform, Incarnation: r.Incarnation, Observer: r.Observer}
 }

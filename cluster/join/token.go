@@ -13,7 +13,7 @@ import (
 // Invitation holds the URL and token for joining a cluster.
 type Invitation struct {
 	URL   string // API of any member
-	Token string // from NewToken
+	Token string // from NewJoinToken
 }
 
 // Check returns an error if the URL or the token is malformed.
@@ -25,19 +25,19 @@ func (j Invitation) Check() error {
 	if to.Scheme != "https" || to.Host == "" {
 		return fmt.Errorf("join: %q is not the address of a member's API, such as https://first-member:8092", j.URL)
 	}
-	_, _, err = SplitToken(j.Token)
+	_, _, err = SplitJoinToken(j.Token)
 	return err
 }
 
-// NewToken creates a token for the cluster whose CA has the given fingerprint. The cluster stores only the
+// NewJoinToken creates a token for the cluster whose CA has the given fingerprint. The cluster stores only the
 // hash of its secret.
-func NewToken(fingerprint string) (token, hash string) {
+func NewJoinToken(fingerprint string) (token, hash string) {
 	secret := rand.Text()
 	return fingerprint + "." + secret, HashSecret(secret)
 }
 
-// SplitToken splits a join token into the CA's fingerprint and the secret.
-func SplitToken(token string) (fingerprint, secret string, err error) {
+// SplitJoinToken splits a join token into the CA's fingerprint and the secret.
+func SplitJoinToken(token string) (fingerprint, secret string, err error) {
 	if token == "" {
 		return "", "", errors.New("there is no join token: get one with `theseus system ha join-token`, and give it with --join-token or --join-token-file")
 	}

@@ -7,8 +7,8 @@ import (
 
 func TestToken_RoundTrip(t *testing.T) {
 	fingerprint := strings.Repeat("ab", 32)
-	token, hash := NewToken(fingerprint)
-	got, secret, err := SplitToken(token)
+	token, hash := NewJoinToken(fingerprint)
+	got, secret, err := SplitJoinToken(token)
 	if err != nil || got != fingerprint || HashSecret(secret) != hash {
 		t.Errorf("SplitToken(%s) = %s, %s, %v", token, got, secret, err)
 	}
@@ -18,7 +18,7 @@ func TestToken_RoundTrip(t *testing.T) {
 }
 
 func TestInvitationCheck_Invalid(t *testing.T) {
-	good, _ := NewToken(strings.Repeat("ab", 32))
+	good, _ := NewJoinToken(strings.Repeat("ab", 32))
 	for _, c := range []struct{ url, token, wantErr string }{
 		{"https://first:8092", good, ""},
 		{"http://first:8092", good, "is not the address of a member's API"},

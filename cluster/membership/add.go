@@ -97,7 +97,7 @@ func (ms *Members) PutOnRecord(ctx context.Context, m model.Member) error {
 	if err := ms.Raft.Remove(ctx, fmt.Sprintf("undo adding %s", m.Name), m.ID); err != nil {
 		return err
 	}
-	if err := ms.Store.View(Frozen); err != nil {
+	if err := ms.Store.View(MembershipFrozen); err != nil {
 		return err
 	}
 	return model.Problemf(model.Conflict, "join: an upgrade was in progress: try again")

@@ -15,27 +15,27 @@ import (
 
 // Enrol records the key of a joiner with a valid token. The joiner then uses that key to ask to be added.
 // Enrol is idempotent, and its refusals are Problems.
-func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, error) {
+func (ms *Members) Enrol(ctx context.Context, r join.JoinRequest) (join.JoinAnswer, error) {
 	if err := ms.Commits.ReadIndex(ctx); err != nil {
-		return join.Answer{}, err
+		return join.JoinAnswer{}, err
 	}
 	csr, err := pki.ReadRequest([]byte(r.CSR))
 	if err != nil {
-		return join.Answer{}, model.Problemf(model.Malformed, "join: read CSR: %w", err)
+		return join.JoinAnswer{}, model.Problemf(model.Malformed, "join: read CSR: %w", err)
 	}
 	record, replaced, err := ms.admissible(r, csr.Key)
 	if err == nil && replaced != "" {
 		err = ms.checkSilent(ctx, replaced)
 	}
 	if err != nil {
-		return join.Answer{}, err
+		return join.JoinAnswer{}, err
 	}
 	if err := ms.noteEnrolment(ctx, record, r, csr.Key); err != nil {
-		return join.Answer{}, err
+		return join.JoinAnswer{}, err
 	}
 	if replaced != "" { // only now, so that each removal costs a use of the token
 		if err := ms.replace(ctx, replaced, r.Name); err != nil {
-			return join.Answer{}, err
+			return join.JoinAnswer{}, err
 		}
 	}
 	ms.Log.Info("enrolled a new member", "name", r.Name, "id", r.ID, "raft", r.Raft)
@@ -44,7 +44,7 @@ func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, erro
 
 // enrolAnswer returns the joiner's credentials: the members' keys or, if the cluster record still holds the
 // CA's key, a certificate from that CA.
-func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.Answer, err error) {
+func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.JoinAnswer, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		record, err := v.Cluster()
 		if err != nil {
@@ -54,9 +54,9 @@ func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.Answer, err e
 		if err != nil {
 			return err
 		}
-		a = join.Answer{CA: string(record.SigningCA(cas)), ClusterID: record.ID, Peers: []join.Peer{}, Level: record.Level}
+		a = join.JoinAnswer{CA: string(record.SigningCA(cas)), ClusterID: record.ID, Peers: []join.JoinPeer{}, Level: record.Level}
 		for _, s := range ms.Raft.Servers() {
-			p := join.Peer{ID: s.ID, Raft: s.Address}
+			p := join.JoinPeer{ID: s.ID, Raft: s.Address}
 			if record.CAKey == nil {
 				if p.Key, err = fsm.Key(v, s.ID); err != nil {
 					return err
@@ -75,7 +75,7 @@ func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.Answer, err e
 }
 
 // admissible returns the cluster record and the joiner's predecessor, or an error if r may not join with the given key.
-func (ms *Members) admissible(r join.Request, key string) (record model.Cluster, replaced string, err error) {
+func (ms *Members) admissible(r join.JoinRequest, key string) (record model.Cluster, replaced string, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		if err := checkToken(v, r.Token, time.Now()); err != nil {
 			return err
@@ -106,8 +106,8 @@ func (ms *Members) notRemoved(id string) error {
 
 // noteEnrolment records an enrolment only once, even if the request is repeated. At an older protocol level
 // it only adds an audit entry.
-func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Request, key string) error {
-	_, secret, err := join.SplitToken(r.Token)
+func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.JoinRequest, key string) error {
+	_, secret, err := join.SplitJoinToken(r.Token)
 	if err != nil {
 		return err
 	}

@@ -28,13 +28,13 @@ const (
 // changeLimit bounds a change of membership or leadership.
 const changeLimit = 30 * time.Second
 
-// Config holds the dependencies of Members.
-type Config struct {
+// MembershipConfig holds the dependencies of Members.
+type MembershipConfig struct {
 	Raft    *consensus.Raft
 	Calls   *port.Calls
 	Health  *health.Health
 	Router  *route.Router
-	Commits *commit.Client
+	Commits *commit.Committer
 	Store   *store.Store
 	Self    model.Member
 	// MayJoin, if set, is an extra check of a joiner's version. Joiners older than the cluster are refused
@@ -48,13 +48,13 @@ type Config struct {
 // Members changes the cluster's membership and leadership. On the leader it also serves the other members'
 // requests.
 type Members struct {
-	Config
+	MembershipConfig
 	changing chan struct{} // semaphore, held while the leader adds or removes a member
 }
 
-// New returns a Members and registers its call handlers.
-func New(c Config) *Members {
-	ms := &Members{Config: c, changing: make(chan struct{}, 1)}
+// NewMembers returns a Members and registers its call handlers.
+func NewMembers(c MembershipConfig) *Members {
+	ms := &Members{MembershipConfig: c, changing: make(chan struct{}, 1)}
 	c.Calls.Handle(pathTransfer, ms.answerTransfer)
 	add, addLimited := applicationHandlers(ms.answerAdd)
 	c.Calls.Handle(pathAdd, add)

@@ -31,7 +31,7 @@ type Newcomer struct {
 }
 
 // Join asks the peers to add this member, and waits until it is added.
-func (n Newcomer) Join(ctx context.Context, peers []join.Peer) error {
+func (n Newcomer) Join(ctx context.Context, peers []join.JoinPeer) error {
 	for _, p := range peers {
 		n.Calls.Introduce(p.ID, p.Raft)
 		n.Calls.Vouch(p.ID, p.Key)
@@ -44,7 +44,7 @@ func (n Newcomer) Join(ctx context.Context, peers []join.Peer) error {
 }
 
 // ask tries the peers in turn until one succeeds or gives a final refusal.
-func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx context.Context, peer string) error) error {
+func (n Newcomer) ask(ctx context.Context, peers []join.JoinPeer, question func(ctx context.Context, peer string) error) error {
 	none := errors.New("no member to ask")
 	last := none
 	for {
@@ -53,7 +53,7 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 				continue
 			}
 			err := question(ctx, p.ID)
-			if err == nil || join.Refused(err) {
+			if err == nil || join.JoinRefused(err) {
 				return err
 			}
 			n.Log.Warn("a join request failed", "member", p.ID, "error", err)
@@ -78,7 +78,7 @@ const pathLeader = "/leader"
 func (n Newcomer) learnLeader(ctx context.Context, peer string) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	var leader join.Peer
+	var leader join.JoinPeer
 	// Ignore an error: the join is retried, and older builds do not know the call.
 	if n.Calls.Call(ctx, peer, pathLeader, struct{}{}, &leader) == nil && leader.Key != "" {
 		n.Calls.Vouch(leader.ID, leader.Key)
@@ -87,7 +87,7 @@ func (n Newcomer) learnLeader(ctx context.Context, peer string) {
 
 func (ms *Members) answerLeader(context.Context, string, []byte) (any, error) {
 	p := ms.Health.Pong()
-	return join.Peer{ID: p.Leader, Key: p.Key}, nil
+	return join.JoinPeer{ID: p.Leader, Key: p.Key}, nil
 }
 
 // giveUpVote asks the leader, through peer, to remove this member's vote. Older builds do not know the call,

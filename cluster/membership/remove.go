@@ -100,7 +100,7 @@ func (ms *Members) Removable(ctx context.Context, id string) error {
 		return model.Problemf(model.Conflict, "remove member %s: it is the leader and no other member can take over: to shut down a cluster, stop its last member and delete its data directory", ms.Self.Name)
 	}
 	alive := ms.Health.Alive(ctx)
-	if err := ms.Store.View(Frozen); err != nil && slices.Contains(alive, id) {
+	if err := ms.Store.View(MembershipFrozen); err != nil && slices.Contains(alive, id) {
 		return err
 	}
 	rest, up := 0, 0

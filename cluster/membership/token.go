@@ -49,7 +49,7 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 	if err != nil {
 		return "", expires, fmt.Errorf("make a join token: %w", err)
 	}
-	token, hash := join.NewToken(fingerprint)
+	token, hash := join.NewJoinToken(fingerprint)
 	now := time.Now().UTC()
 	expires = now.Add(cmp.Or(ttl, defaultTokenTTL)).Truncate(time.Second)
 	t := model.JoinToken{Hash: hash, By: actorName(ctx), Expires: expires.Format(time.RFC3339), Uses: uses}
@@ -111,7 +111,7 @@ func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
 // checkToken returns an error if a join token is unknown or has expired.
 func checkToken(v *fsm.View, token string, now time.Time) error {
 	refused := model.Problemf(model.Unauthorized, "join: the token does not belong to this cluster, or has expired: get one with `theseus system ha join-token`")
-	_, secret, err := join.SplitToken(token)
+	_, secret, err := join.SplitJoinToken(token)
 	if err != nil {
 		return refused
 	}

@@ -101,7 +101,7 @@ func rolesFrozen(v *fsm.View) error {
 	if len(leases) > 0 {
 		return model.Problemf(model.Conflict, "roles cannot be changed while %s: wait until no host is out", leases[0])
 	}
-	return Frozen(v)
+	return MembershipFrozen(v)
 }
 
 func (ms *Members) answerRole(ctx context.Context, _ string, body []byte) (any, error) {

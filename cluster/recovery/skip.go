@@ -14,9 +14,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Skip skips the log entry named by datadir.AskToSkip, if any. The data directory must be locked, with
+// SkipEntry skips the log entry named by datadir.AskToSkip, if any. The data directory must be locked, with
 // nothing in it open. Skip resumes after a crash.
-func Skip(dir string, log *slog.Logger) error {
+func SkipEntry(dir string, log *slog.Logger) error {
 	e, some, err := datadir.ToSkip(dir)
 	if err != nil || !some {
 		return err

@@ -29,8 +29,8 @@ type round[T any] struct {
 	err    error
 }
 
-// Of returns the Rounds for call. Callers share the call and cannot cancel it, so it needs its own timeout.
-func Of[T any](call func() (T, error)) *Rounds[T] { return &Rounds[T]{call: call} }
+// RoundsOf returns the Rounds for call. Callers share the call and cannot cancel it, so it needs its own timeout.
+func RoundsOf[T any](call func() (T, error)) *Rounds[T] { return &Rounds[T]{call: call} }
 
 // Ask returns the result of the next round, or ctx's error.
 func (r *Rounds[T]) Ask(ctx context.Context) (answer T, err error) {

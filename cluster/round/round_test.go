@@ -14,7 +14,7 @@ import (
 // A round in progress may already have read its value, so a new caller must get a later round.
 func TestRound_ResultIsFresh(t *testing.T) {
 	var now atomic.Int64
-	r := Of(func() (int64, error) {
+	r := RoundsOf(func() (int64, error) {
 		seen := now.Load()
 		for range seen % 8 {
 			runtime.Gosched() // let other callers arrive
@@ -39,7 +39,7 @@ func TestRound_ResultIsFresh(t *testing.T) {
 func TestRound_SharedByConcurrentCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rounds := 0
-		r := Of(func() (int, error) {
+		r := RoundsOf(func() (int, error) {
 			rounds++
 			<-time.After(maxWait / 2)
 			return rounds, nil
@@ -62,7 +62,7 @@ func TestRound_SharedByConcurrentCallers(t *testing.T) {
 func TestAsk_HungRoundDoesNotBlockNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, rounds := make(chan struct{}), 0
-		r := Of(func() (int, error) {
+		r := RoundsOf(func() (int, error) {
 			rounds++
 			if rounds == 1 {
 				<-silent

@@ -44,8 +44,8 @@ func unanswered(ctx context.Context, err error) bool {
 	return ctx.Err() != nil && errors.Is(err, ctx.Err()) && model.KindOf(err) == ""
 }
 
-// Raft is the local view of leadership.
-type Raft interface {
+// RouterRaft is the local view of leadership.
+type RouterRaft interface {
 	Leader() (id string, known bool)
 	// Leadership returns a channel that is closed at the next change of leader.
 	Leadership() <-chan struct{}
@@ -58,8 +58,8 @@ type Patient interface {
 	Grace() time.Duration
 }
 
-// Health pings a silent leader, and explains why there is none.
-type Health interface {
+// RouterHealth pings a silent leader, and explains why there is none.
+type RouterHealth interface {
 	Ping(ctx context.Context, member string) error
 	NoLeader() string
 }
@@ -67,8 +67,8 @@ type Health interface {
 // Router finds the leader for one member.
 type Router struct {
 	Self   string // the id of this member
-	Raft   Raft
-	Health Health
+	Raft   RouterRaft
+	Health RouterHealth
 	Hint   string          // the member to try first while no leader is known; may be empty
 	Life   context.Context // cancelling it fails all waiting requests
 	Hold   time.Duration   // replaces HoldLimit unless it is 0; tests raise it

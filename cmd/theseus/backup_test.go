@@ -29,7 +29,7 @@ func TestRestore_InterruptAtPrompt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = backupfile.NewWriter(f, model.BackupHeader{Format: backupfile.Format, Cluster: "c1"}).Close()
+	_, err = backupfile.NewBackupWriter(f, model.BackupHeader{Format: backupfile.BackupFormat, Cluster: "c1"}).Close()
 	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestRestore_InterruptAtPrompt(t *testing.T) {
 		defer nobody.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		a := &cli.App{Stdin: keyboard, Stdout: io.Discard, Stderr: interrupted(cancel), Env: func(string) string { return "" }}
-		root := cli.Group("theseus", "", backup.Command(a))
+		root := cli.Group("theseus", "", backup.BackupCommand(a))
 		a.Govern(root)
 		if code := a.Run(ctx, root, []string{"backup", "restore", file}); code != 130 {
 			t.Errorf("exit code %d, want 130", code)

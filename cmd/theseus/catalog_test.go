@@ -21,7 +21,7 @@ import (
 func newCatalog(t *testing.T) (dir string) {
 	t.Helper()
 	dir, bin := t.TempDir(), t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.0")), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.0")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	r := staging.Recipe{Version: "1.1.0", Bins: map[string]string{"linux/amd64": bin}}
@@ -48,13 +48,13 @@ func TestCatalog_StageByName(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	a := &cli.App{Stdout: &stdout, Stderr: &stderr, Env: func(name string) string { return env[name] }}
 	args := []string{"system", "upgrade", "stage", "catalog:theseus-1.1.0", "-k", "-E", r.URL}
-	if code := run(t.Context(), a, args); code != 0 {
+	if code := execute(t.Context(), a, args); code != 0 {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 	if want := "POST " + path; !strings.Contains(r.requests(), want) {
 		t.Errorf("no %s among the requests:\n%s", want, r.requests())
 	}
-	if code := run(t.Context(), a, append([]string{"system", "upgrade", "stage", "catalog:theseus-2.0.0"}, args[4:]...)); code != 3 {
+	if code := execute(t.Context(), a, append([]string{"system", "upgrade", "stage", "catalog:theseus-2.0.0"}, args[4:]...)); code != 3 {
 		t.Errorf("unknown catalog item: exit code %d: %s", code, &stderr)
 	}
 }

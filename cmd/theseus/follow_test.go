@@ -42,7 +42,7 @@ func TestFollow_Interrupt(t *testing.T) {
 	stdout := &cancelOn{text: "one", cancel: cancel}
 	var stderr bytes.Buffer
 	a := &cli.App{Stdout: stdout, Stderr: &stderr, Env: func(string) string { return "" }}
-	if code := run(ctx, a, []string{"system", "upgrade", "status", "--follow", "-k", "-E", r.URL}); code != 130 {
+	if code := execute(ctx, a, []string{"system", "upgrade", "status", "--follow", "-k", "-E", r.URL}); code != 130 {
 		t.Errorf("exit code %d, want 130", code)
 	}
 	want := "Error: interrupted\n" +
@@ -63,7 +63,7 @@ func TestFollow_OwnHostReboots(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var stderr bytes.Buffer
 		a := &cli.App{Stdout: &cancelOn{text: "one", cancel: cancel}, Stderr: &stderr, Env: func(string) string { return "" }}
-		code := run(ctx, a, []string{"system", "upgrade", "status", "--follow", "-k", "-E", r.URL})
+		code := execute(ctx, a, []string{"system", "upgrade", "status", "--follow", "-k", "-E", r.URL})
 		if got := stderr.String(); code != 130 || !strings.Contains(got, want) || !strings.HasPrefix(got, "note: n1 is this host") {
 			t.Errorf("%s: exit code %d:\n%s", step, code, got)
 		}
@@ -153,7 +153,7 @@ func waitsOfUpload(t *testing.T, file string, statuses []string) string {
 	var stderr bytes.Buffer
 	a := &cli.App{Stdin: strings.NewReader("zip"), Stdout: io.Discard, Stderr: &stderr,
 		Env: func(string) string { return "" }, ExplainAfter: time.Millisecond}
-	if code := run(t.Context(), a, []string{"system", "upgrade", "stage", file, "-k", "-E", member.URL}); code != 0 {
+	if code := execute(t.Context(), a, []string{"system", "upgrade", "stage", file, "-k", "-E", member.URL}); code != 0 {
 		t.Errorf("exit code %d:\n%s", code, &stderr)
 	}
 	var waits string

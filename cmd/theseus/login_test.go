@@ -171,7 +171,7 @@ func TestLogin_AcceptsCAWithoutFinalNewline(t *testing.T) {
 	for _, args := range [][]string{{"login", r.URL, "--ca-cert", file}, {"info", "get"}} {
 		var output bytes.Buffer
 		a := &cli.App{Stdout: &output, Stderr: &output, Env: func(name string) string { return env[name] }}
-		if code := run(t.Context(), a, args); code != 0 {
+		if code := execute(t.Context(), a, args); code != 0 {
 			t.Errorf("%s: exit code %d: %s", args, code, &output)
 		}
 	}

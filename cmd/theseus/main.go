@@ -38,13 +38,13 @@ func main() {
 		time.Sleep(shutdownTimeout)
 		os.Exit(cli.ExitCode(context.Canceled)) // force the exit: the command may be blocked writing to a stalled terminal
 	})
-	a := cli.New(buildstamp.Version(versionStamp))
+	a := cli.New(buildstamp.StampVersion(versionStamp))
 	a.ExplainAfter = 2 * time.Second
-	a.Local = func() contexts.Context { return setup.LocalMember(setup.ConfigFile) }
-	os.Exit(run(ctx, a, os.Args[1:]))
+	a.Local = func() contexts.Login { return setup.LocalMember(setup.ConfigFile) }
+	os.Exit(execute(ctx, a, os.Args[1:]))
 }
 
-// run executes the command line and returns the exit code.
-func run(ctx context.Context, a *cli.App, args []string) int {
+// execute executes the command line and returns the exit code.
+func execute(ctx context.Context, a *cli.App, args []string) int {
 	return a.Run(ctx, rootCommand(a), args)
 }

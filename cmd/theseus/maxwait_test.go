@@ -73,6 +73,6 @@ func upgradeWithin(ctx context.Context, endpoint, file string, limit time.Durati
 	var stderr strings.Builder
 	env := map[string]string{"THESEUS_ENDPOINT": endpoint, "THESEUS_TOKEN": "x"}
 	a := &cli.App{Env: func(name string) string { return env[name] }, Stdout: io.Discard, Stderr: &stderr}
-	code = run(ctx, a, []string{"system", "upgrade", file, "--insecure", "--max-wait", limit.String()})
+	code = execute(ctx, a, []string{"system", "upgrade", file, "--insecure", "--max-wait", limit.String()})
 	return code, stderr.String()
 }

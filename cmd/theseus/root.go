@@ -26,10 +26,10 @@ import (
 func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
 	cli.CommandGroup(root, "Inspect", inspect.StatusCommand(a), inspect.VersionCommand(a), inspect.InfoCommand(a), inspect.FeaturesCommand(a),
-		inspect.EventsCommand(a), audit.Command(a), inspect.LogsCommand(a), inspect.SupportBundleCommand(a))
+		inspect.EventsCommand(a), audit.AuditCommand(a), inspect.LogsCommand(a), inspect.SupportBundleCommand(a))
 	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a),
 		runs.Command(a, hosts.RunApproveCommand(a), hosts.RunUndoCommand(a)), holds.BlackoutCommand(a), holds.AlertsCommand(a),
-		services.Command(a), profiles.Command(a), access.UsersCommand(a), jobs.Command(a), backup.Command(a), notify.Command(a),
+		services.Command(a), profiles.ProfilesCommand(a), access.UsersCommand(a), jobs.JobsCommand(a), backup.BackupCommand(a), notify.NotifyCommand(a),
 		estate.ExportCommand(a), estate.ApplyCommand(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(setup.Command(a), access.LoginCommand(a), access.LogoutCommand(a), access.ContextCommand(a),
@@ -42,5 +42,5 @@ func rootCommand(a *cli.App) *cobra.Command {
 
 func systemCommand(a *cli.App) *cobra.Command {
 	return cli.Group("system", "Manage upgrades, members and trusted keys",
-		upgrade.Command(a), ha.RestartCommand(a), ha.Command(a), ha.KeysCommand(a))
+		upgrade.Command(a), ha.RestartCommand(a), ha.HACommand(a), ha.KeysCommand(a))
 }

@@ -21,13 +21,13 @@ import (
 
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"theseus": func() {
-		a := cli.New(buildstamp.Version(versionStamp))
+		a := cli.New(buildstamp.StampVersion(versionStamp))
 		a.Patience = time.Second
 		if os.Getenv("PATIENT") != "" { // set by a script in which a dropped read must be retried
 			a.Patience = 5 * time.Minute
 		}
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-		code := run(ctx, a, os.Args[1:])
+		code := execute(ctx, a, os.Args[1:])
 		stop()
 		os.Exit(code)
 	}})
@@ -85,7 +85,7 @@ func programs(ts *testscript.TestScript, neg bool, args []string) {
 	dir := ts.MkAbs(args[1])
 	ts.Check(os.MkdirAll(dir, 0o755))
 	for _, name := range []string{"theseusd", "theseus"} {
-		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(buildstamp.Text(name, args[0])), 0o755))
+		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(buildstamp.StampText(name, args[0])), 0o755))
 	}
 }
 

@@ -22,8 +22,8 @@ func TestLocalMember_WithoutLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	a := &cli.App{Stdout: &out, Stderr: &out, Env: func(string) string { return "" }, Local: func() contexts.Context { return setup.LocalMember(dir + "/config.yaml") }}
-	if code := run(t.Context(), a, []string{"service", "list"}); code != 0 || !strings.Contains(r.requests(), "GET /services") {
+	a := &cli.App{Stdout: &out, Stderr: &out, Env: func(string) string { return "" }, Local: func() contexts.Login { return setup.LocalMember(dir + "/config.yaml") }}
+	if code := execute(t.Context(), a, []string{"service", "list"}); code != 0 || !strings.Contains(r.requests(), "GET /services") {
 		t.Errorf("exit code %d: %s", code, &out)
 	}
 }

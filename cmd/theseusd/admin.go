@@ -39,7 +39,7 @@ func firstAdmin(dataDir string) (model.User, error) {
 	if err != nil {
 		return model.User{}, fmt.Errorf("set the first password: %w", err)
 	}
-	return model.User{Name: adminName, Password: passhash.New(password), Role: "admin"}, nil
+	return model.User{Name: adminName, Password: passhash.HashPassword(password), Role: "admin"}, nil
 }
 
 // logFirstAdmin logs that a new cluster was created, and how to log in. The message also explains the election
@@ -123,7 +123,7 @@ func (f *firstPassword) hash() (hash string, err error) {
 		if errors.Is(err, fsm.ErrNotFound) {
 			err = nil
 		}
-		hash = cmp.Or(user.Password, passhash.Nobody())
+		hash = cmp.Or(user.Password, passhash.HashOfNobody())
 		return err
 	})
 	return hash, err
@@ -131,7 +131,7 @@ func (f *firstPassword) hash() (hash string, err error) {
 
 func (f *firstPassword) try(hash string, passwords []string) error {
 	for _, password := range passwords {
-		if fits, err := passhash.Fits(hash, strings.TrimSpace(password)); err != nil || fits {
+		if fits, err := passhash.PasswordFits(hash, strings.TrimSpace(password)); err != nil || fits {
 			return err
 		}
 	}

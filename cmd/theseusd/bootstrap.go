@@ -51,7 +51,7 @@ func checkDataDirUnedited(c config.Config) error {
 	if err != nil || before == "" {
 		return err
 	}
-	if _, running, _ := filelock.Holder(before); running { // an unreadable lock shows no second member
+	if _, running, _ := filelock.LockHolder(before); running { // an unreadable lock shows no second member
 		return nil
 	}
 	return model.Problemf(model.Refused, "data-dir is %s, which has no state, and the member that ran here kept "+

@@ -86,7 +86,7 @@ type daemon struct {
 	continues  bool     // this process takes over a running member, after an exec or within an attempt
 	overridden bool     // conf differs from the settings, because an edit could not be applied
 	nameIssues []string // why --name was not applied
-	deb        owndeb.Watch
+	deb        owndeb.ownDebWatch
 
 	trusted  staging.Trust
 	own      *binary.Own
@@ -105,7 +105,7 @@ func (d *daemon) lock() (err error) {
 	if err := os.MkdirAll(d.conf.DataDir, 0o700); err != nil {
 		return fmt.Errorf("create the data directory: %w", err)
 	}
-	d.lockFile, err = filelock.DataDir(d.conf.DataDir)
+	d.lockFile, err = filelock.LockDataDir(d.conf.DataDir)
 	return err
 }
 
@@ -154,7 +154,7 @@ func (d *daemon) firstStart() error {
 // rewatch starts the previous binary as the watcher of an open attempt. If that binary is missing or damaged,
 // the member serves anyway.
 func (d *daemon) rewatch() {
-	if err := watcher.Resume(d.own.Path); err != nil {
+	if err := watcher.ResumeWatcher(d.own.Path); err != nil {
 		d.log.Error("could not resume the watcher; the new binary starts unwatched", "error", err)
 	}
 }
@@ -171,7 +171,7 @@ func (d *daemon) setAside(context.Context) error {
 func (d *daemon) resync(context.Context) error { return datadir.Resync(d.conf.DataDir, d.log) }
 
 // skipEntry skips a log entry that no member can apply, if an operator or the other members requested it.
-func (d *daemon) skipEntry(context.Context) error { return recovery.Skip(d.conf.DataDir, d.log) }
+func (d *daemon) skipEntry(context.Context) error { return recovery.SkipEntry(d.conf.DataDir, d.log) }
 
 // claim records that the binary belongs to this member. It runs once the member exists.
 func (d *daemon) claim(context.Context) error {
@@ -315,7 +315,7 @@ func bootID() string {
 }
 
 func (d *daemon) openUpgrader(context.Context) error {
-	start, err := launch.CurrentStart()
+	start, err := launch.CurrentInvocation()
 	if err != nil {
 		return err
 	}
@@ -323,7 +323,7 @@ func (d *daemon) openUpgrader(context.Context) error {
 	d.upgrader = upgrader.New(upgrader.Config{
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
-		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
+		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
 		Favor: d.node.Favor, InContact: d.node.InContact, Connect: impact.Connector(d.keys.Client),
 		NextStart: d.nextStart, PendingEdits: d.pendingEdits,
 		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
@@ -347,7 +347,7 @@ func (d *daemon) openJobs(context.Context) error {
 	if err := u.Migrations.Clean(); err != nil {
 		return err
 	}
-	actions := map[string]jobs.Action{verify.Action: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
+	actions := map[string]jobs.Action{verify.VerifyAction: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
 	actions[model.RestartAction] = d.restartJob
 	d.jobs = jobs.New(jobs.Config{Store: d.store, Cluster: d.node, Self: d.self, Actions: actions,
 		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried, Log: d.log})

@@ -36,18 +36,18 @@ func (d *daemon) keepDataDir() error {
 // start. After an exec the inherited lock identifies it.
 func (d *daemon) continuedDataDir() (string, error) {
 	if d.lockFile != nil {
-		return filelock.DirOf(d.lockFile)
+		return filelock.LockedDirOf(d.lockFile)
 	}
-	files, err := sidecar.OfRunning()
+	files, err := sidecar.RunningSidecars()
 	if err != nil {
 		return "", err
 	}
-	return attemptedDataDir(attempt.Beside(files.Executable)), nil
+	return attemptedDataDir(attempt.AttemptsBeside(files.Executable)), nil
 }
 
 // attemptedDataDir returns the data directory of the open attempt, if its member still awaits a process. It
 // returns "" if a record cannot be read, and leaves that error to the later steps of the start.
-func attemptedDataDir(records attempt.Records) string {
+func attemptedDataDir(records attempt.Attempts) string {
 	a, open, err := records.Attempt()
 	if err != nil || !open || !datadir.Known(a.DataDir) { // an operator may have moved the directory
 		return ""
@@ -55,7 +55,7 @@ func attemptedDataDir(records attempt.Records) string {
 	if removed, err := datadir.WasRemoved(a.DataDir); err != nil || removed {
 		return ""
 	}
-	if _, held, err := filelock.Holder(a.DataDir); err != nil || held { // another member may share the binary
+	if _, held, err := filelock.LockHolder(a.DataDir); err != nil || held { // another member may share the binary
 		return ""
 	}
 	return a.DataDir

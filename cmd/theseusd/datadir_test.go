@@ -17,7 +17,7 @@ import (
 
 func TestKeepDataDir_RefusedWithoutState(t *testing.T) {
 	dir := t.TempDir()
-	lock, err := filelock.DataDir(dir)
+	lock, err := filelock.LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,22 +30,22 @@ func TestKeepDataDir_RefusedWithoutState(t *testing.T) {
 
 func TestAttemptedDataDir(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(dir string, r attempt.Records) error
+		change func(dir string, r attempt.Attempts) error
 		kept   bool
 	}{
-		"open":    {func(string, attempt.Records) error { return nil }, true},
-		"closed":  {func(_ string, r attempt.Records) error { return r.Close() }, false},
-		"moved":   {func(dir string, _ attempt.Records) error { return os.Rename(dir, dir+"-moved") }, false},
-		"removed": {func(dir string, _ attempt.Records) error { return datadir.NoteRemoved(dir, "n2") }, false},
-		"running": {func(dir string, _ attempt.Records) error {
-			lock, err := filelock.DataDir(dir)
+		"open":    {func(string, attempt.Attempts) error { return nil }, true},
+		"closed":  {func(_ string, r attempt.Attempts) error { return r.Close() }, false},
+		"moved":   {func(dir string, _ attempt.Attempts) error { return os.Rename(dir, dir+"-moved") }, false},
+		"removed": {func(dir string, _ attempt.Attempts) error { return datadir.NoteRemoved(dir, "n2") }, false},
+		"running": {func(dir string, _ attempt.Attempts) error {
+			lock, err := filelock.LockDataDir(dir)
 			t.Cleanup(func() { lock.Close() })
 			return err
 		}, false},
 	} {
-		dir, records := t.TempDir(), attempt.Beside(filepath.Join(t.TempDir(), "theseusd"))
+		dir, records := t.TempDir(), attempt.AttemptsBeside(filepath.Join(t.TempDir(), "theseusd"))
 		errState := os.WriteFile(filepath.Join(dir, "raft.db"), nil, 0o600)
-		errAttempt := records.Begin(attempt.Attempt{V: sidecar.Version, DataDir: dir})
+		errAttempt := records.Begin(attempt.Attempt{V: sidecar.SidecarVersion, DataDir: dir})
 		if err := errors.Join(errState, errAttempt); err != nil {
 			t.Fatal(err)
 		}

@@ -33,7 +33,7 @@ func (d *daemon) reclaimPort() time.Duration {
 	if d.inherited.Again {
 		return 0
 	}
-	watched := watcher.Continue(d.own.Path)
+	watched := watcher.ContinueWatchers(d.own.Path)
 	_, open, _ := d.own.Records().Attempt() // /proc may hide the watcher
 	if watched || open {
 		return 5 * time.Second

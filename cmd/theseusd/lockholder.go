@@ -31,7 +31,7 @@ func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock fu
 	ctx, cancel := context.WithTimeout(ctx, lockHolderTimeout)
 	defer cancel()
 	for why := error(nil); ; err = lock() {
-		held, is := errors.AsType[*filelock.HeldError](err)
+		held, is := errors.AsType[*filelock.LockedError](err)
 		if !is {
 			return err == nil, err
 		}

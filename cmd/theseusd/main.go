@@ -42,7 +42,7 @@ import (
 // versionStamp is set by the linker, and version is parsed from it.
 var (
 	versionStamp string
-	version      = buildstamp.Version(versionStamp)
+	version      = buildstamp.StampVersion(versionStamp)
 )
 
 func main() {
@@ -99,7 +99,7 @@ func serveCommand(stderr *logQueue) *cobra.Command {
 }
 
 func printVersion(w io.Writer) error {
-	image, err := digest.Running()
+	image, err := digest.RunningImage()
 	if err != nil {
 		return err
 	}

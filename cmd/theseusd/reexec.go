@@ -109,7 +109,7 @@ func (d *daemon) exec(leader string) error {
 		inheritRaft: d.raftListener.(syscall.Conn),
 		inheritLock: d.lockFile,
 	}
-	if exe, err := os.Open(digest.Self); err == nil { // pass this file on, so that the next binary need not hash it again
+	if exe, err := os.Open(digest.SelfPath); err == nil { // pass this file on, so that the next binary need not hash it again
 		defer exe.Close()
 		files[inheritExe] = exe
 	}

@@ -52,8 +52,8 @@ func (d *daemon) judgeSettings() (j judgement) {
 	if err := (&apiCertificate{certFiles: certificateFiles(next)}).Load(time.Now()); err != nil {
 		j.add(err.Error(), onlyOutOfDate(err) && next.APICert == d.conf.APICert)
 	}
-	brokenHooks := hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}.Check()
-	for _, f := range (hook.Paths{Drain: next.DrainHook, Post: next.PostHook}).Check() {
+	brokenHooks := hook.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}.Check()
+	for _, f := range (hook.HookPaths{Drain: next.DrainHook, Post: next.PostHook}).Check() {
 		j.add(f.String(), slices.Contains(brokenHooks, f))
 	}
 	if !next.NameGuessed && next.Name != d.conf.Name {

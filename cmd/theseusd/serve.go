@@ -49,7 +49,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 		crash.Arrived("exec")
 	}
 	faultAtStart()
-	d := &daemon{conf: c, inherited: inherited, log: log, deb: owndeb.Watch{Root: c.ServiceRoot, Log: log}, manager: newServiceManager(log),
+	d := &daemon{conf: c, inherited: inherited, log: log, deb: owndeb.ownDebWatch{Root: c.ServiceRoot, Log: log}, manager: newServiceManager(log),
 		level: level, stderr: stderr, tail: tail, hangups: hangups, ending: ctx.Done()}
 	go d.manager.KeepAlive(ctx)
 	if d.heartbeat, err = attempt.NewHeartbeat(log); err != nil {
@@ -79,7 +79,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 		}
 		return err
 	}
-	if version == buildstamp.None {
+	if version == buildstamp.NoVersion {
 		log.Warn("this build has no version, so it cannot be upgraded", "remedy", "install a release, use `go install` with a version, or build with `make build VERSION=X`")
 	}
 	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name,
@@ -118,9 +118,9 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.Hosts.WatchAlerts(ctx, d.upgrader.Self.Boot) })
 	g.Go(func() error { return d.upgrader.MakeReceipts(ctx) })
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
-	backups := &autobackup.Runner{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
+	backups := &autobackup.Scheduler{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
 	g.Go(func() error { return backups.Run(ctx) })
-	troubles := &trouble.Watcher{Records: d.store, Cluster: d.node, Patching: d.upgrader.Hosts.Patching,
+	troubles := &trouble.TroubleWatcher{Records: d.store, Cluster: d.node, Patching: d.upgrader.Hosts.Patching,
 		Grace: d.conf.TroubleGrace, Log: d.log}
 	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })

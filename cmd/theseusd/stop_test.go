@@ -16,7 +16,7 @@ import (
 // for seconds, and restores the previous binary.
 func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	p := newProcess(t)
-	records, a := attempt.Beside(p.binary()), attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, DataDir: p.data()}
+	records, a := attempt.AttemptsBeside(p.binary()), attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1, DataDir: p.data()}
 	err := errors.Join(records.Begin(a), os.Mkdir(p.data(), 0o700),
 		syscall.Mkfifo(filepath.Join(p.data(), adminPassword), 0o600)) // blocks startup: the FIFO has no writer
 	if err != nil {
@@ -46,7 +46,7 @@ func TestStart_IgnoresStaleStopNotice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	records, a := attempt.Beside(self), attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1}
+	records, a := attempt.AttemptsBeside(self), attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1}
 	defer records.Close()
 	if err := errors.Join(records.Begin(a), records.Stopping()); err != nil {
 		t.Fatal(err)

@@ -22,13 +22,13 @@ func (d *daemon) saveLog(context.Context) error {
 
 // collector serves this member's log and its part of support bundles.
 func (d *daemon) collector() *support.Collector {
-	return support.New(support.Config{Self: d.self, Cluster: d.node, Records: d.store, Tail: d.tail,
+	return support.NewCollector(support.SupportConfig{Self: d.self, Cluster: d.node, Records: d.store, Tail: d.tail,
 		Report: d.report, Secrets: d.secrets, ServiceRoot: d.conf.ServiceRoot})
 }
 
-func (d *daemon) report() support.Report {
+func (d *daemon) report() support.MemberReport {
 	raft := d.node.State()
-	r := support.Report{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
+	r := support.MemberReport{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
 		Raft:   support.RaftState{Term: raft.Term, Last: raft.Last, Committed: raft.Committed, Applied: raft.Applied, Leader: raft.Leader},
 		Issues: append([]string{}, d.issues()...), Settings: d.conf.Shown()}
 	r.Settings["log-level"] = strings.ToLower(d.level.Level().String()) // a reload may have changed the log level

@@ -16,7 +16,7 @@ func (d *daemon) openTraces(context.Context) error {
 	if d.conf.Traces.URL == "" {
 		return nil
 	}
-	d.spans = otlp.New(otlp.Config{URL: d.conf.Traces.URL, Header: d.conf.Traces.Header, Log: d.log, Process: []trace.Attribute{
+	d.spans = otlp.NewExporter(otlp.ExporterConfig{URL: d.conf.Traces.URL, Header: d.conf.Traces.Header, Log: d.log, Process: []trace.Attribute{
 		{Key: "service.name", Value: "theseusd"}, {Key: "service.version", Value: version}, {Key: "service.instance.id", Value: d.conf.Name}}})
 	d.traces = &trace.Recorder{Take: d.spans.Take, Ratio: d.conf.Traces.Ratio}
 	go d.spans.Run(context.Background())

@@ -174,8 +174,8 @@ func (t *clusterRun) resumeAll() {
 	}
 }
 
-// crash lets a member die at a crash point, and starts it again after a while.
-func crash(w memberRole, leader int, downtime time.Duration) injector {
+// crashFault lets a member die at a crash point, and starts it again after a while.
+func crashFault(w memberRole, leader int, downtime time.Duration) injector {
 	return func(ctx context.Context, t *clusterRun) error {
 		m := t.c.Members[leader]
 		if !w.leads {

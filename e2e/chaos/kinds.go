@@ -171,7 +171,7 @@ func drawCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+crashMarker(m))
 		return nil
 	}
-	s.injectors = []injector{crash(w, s.leader, between(r, 0, 3*time.Second))}
+	s.injectors = []injector{crashFault(w, s.leader, between(r, 0, 3*time.Second))}
 }
 
 func drawBad(a *artifacts, r *rand.Rand, n int, s *scenario) {

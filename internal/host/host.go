@@ -33,7 +33,7 @@ type Host interface {
 	Probe(ctx context.Context, service string) (Probe, error)
 
 	// TryClients runs client checks of the service's recipe. A service without a recipe has none.
-	TryClients(ctx context.Context, service string, checks clientcheck.Selection) (clientcheck.Report, error)
+	TryClients(ctx context.Context, service string, checks clientcheck.CheckSelection) (clientcheck.CheckReport, error)
 
 	// Inspect finds the problems that would make a switch to an installed tree go wrong. It asks systemd and
 	// runs that tree's probes, and changes nothing.

@@ -137,7 +137,7 @@ func TestInstall_PinnedKeys(t *testing.T) {
 	Must(f.adopt(pinned.build("1.0.0"))) // keeps the keys
 
 	list := func(by staging.Key) model.KeyList {
-		text := Must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.key.Public()}}}.Text())
+		text := Must(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.key.Public()}}}.Text())
 		return model.KeyList{List: text, Signatures: string(by.SignDocument([]byte(text), "keys"))}
 	}
 	// The member trusts f.key, but only the pinned keys count.

@@ -14,7 +14,7 @@ import (
 )
 
 // marked lists the kinds that have a mark in the record. An upgrade of theseusd, the oldest kind, has none.
-var marked = []*spec.Kind{&hostrun.Kind, &serviceupgrade.Kind, &servicerestart.Kind}
+var marked = []*spec.Kind{&hostrun.Kind, &serviceupgrade.ServiceUpgrade, &servicerestart.ServiceRestart}
 
 // OfArchive returns the kind of run that archive a describes.
 func OfArchive(a model.Archive) *spec.Kind {
@@ -23,7 +23,7 @@ func OfArchive(a model.Archive) *spec.Kind {
 			return k
 		}
 	}
-	return &self.Kind
+	return &self.Self
 }
 
 // Ignorable returns the names of the kinds' own findings that --ignore accepts.
@@ -37,7 +37,7 @@ func Ignorable() (names []string) {
 // Of returns the kind of a run. Without a run, the rules for theseusd apply.
 func Of(up *model.Upgrade) *spec.Kind {
 	if up == nil {
-		return &self.Kind
+		return &self.Self
 	}
 	return OfArchive(up.Archive)
 }

@@ -76,7 +76,7 @@ func (o Option) For(noun string) bool {
 }
 
 // Refusal explains why a kind of run refuses the option, or returns "". It leaves the options with a field in
-// model.Options to start.Ineffective, because releases accept some of their values for every kind.
+// model.Options to start.IneffectiveOptions, because releases accept some of their values for every kind.
 func (o Option) Refusal(noun string) (why, remedy string) {
 	if o.For(noun) || !o.RecordedInMore() {
 		return "", ""

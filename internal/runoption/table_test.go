@@ -104,7 +104,7 @@ func TestRefusal_ByKind(t *testing.T) {
 // A field without a row would be dropped in silence.
 func TestTable_CoversEveryField(t *testing.T) {
 	for _, holder := range []reflect.Type{
-		reflect.TypeFor[client.RunOptions](), reflect.TypeFor[start.Body](), reflect.TypeFor[model.PatchOptions](),
+		reflect.TypeFor[client.RunOptions](), reflect.TypeFor[start.StartBody](), reflect.TypeFor[model.PatchOptions](),
 	} {
 		for field := range holder.Fields() {
 			o := runoption.Named(strings.ToLower(field.Name[:1]) + field.Name[1:])
@@ -139,7 +139,7 @@ func TestLaterOption_NeedsNoField(t *testing.T) {
 		t.Errorf("the schedule has %s", got)
 	}
 	body, _ := json.Marshal(schedule)
-	request, err := start.Parse(body, time.Now())
+	request, err := start.ParseStart(body, time.Now())
 	more["on"] = "n1"
 	if err != nil || !maps.Equal(request.Options.More, more) {
 		t.Errorf("%s: the run records %v, %v", body, request.Options.More, err)
@@ -155,7 +155,7 @@ func TestLaterOption_Refusals(t *testing.T) {
 		`{"speed":"1"}`:     `unknown field "speed" in more`,
 		`{"first":"n1"}`:    `unknown field "first" in more`, // a schedule's guards read only the field
 	} {
-		_, err := start.Parse([]byte(`{"more":`+more+`}`), time.Now())
+		_, err := start.ParseStart([]byte(`{"more":`+more+`}`), time.Now())
 		if model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", more, err, want)
 		}

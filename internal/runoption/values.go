@@ -13,7 +13,7 @@ import (
 
 // Values holds the options that are set, by name. A List has any number of texts, and every other option has one.
 //
-// Four released structs hold options: client.RunOptions, start.Body, model.PatchOptions and model.Options. Each has
+// Four released structs hold options: client.RunOptions, start.StartBody, model.PatchOptions and model.Options. Each has
 // the older options in fields of the same name, and the others in the map More.
 type Values map[string][]string
 

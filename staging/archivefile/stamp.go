@@ -48,27 +48,27 @@ func Mislabelled(name, version string, found []buildstamp.Stamp) string {
 }
 
 // Finder is a writer that extracts a binary's Statement. It ignores other files.
-type Finder struct{ *buildstamp.Finder }
+type Finder struct{ *buildstamp.StampFinder }
 
 // FinderFor returns a Finder for the named file.
 func FinderFor(name string) Finder {
 	if _, is := executableFor(name); !is {
 		return Finder{}
 	}
-	return Finder{&buildstamp.Finder{}}
+	return Finder{&buildstamp.StampFinder{}}
 }
 
 func (s Finder) Write(p []byte) (int, error) {
-	if s.Finder == nil {
+	if s.StampFinder == nil {
 		return len(p), nil
 	}
-	return s.Finder.Write(p)
+	return s.StampFinder.Write(p)
 }
 
 // Statement returns the result for the bytes written so far.
 func (s Finder) Statement() Statement {
-	if s.Finder == nil {
+	if s.StampFinder == nil {
 		return Statement{}
 	}
-	return Statement{s.Finder.Stamps(), s.Finder.Platform()}
+	return Statement{s.StampFinder.Stamps(), s.StampFinder.Platform()}
 }

@@ -9,18 +9,18 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Chain is the sequence of key lists that a member follows. The zero value is empty.
-type Chain struct {
-	Last   List
+// KeyChain is the sequence of key lists that a member follows. The zero value is empty.
+type KeyChain struct {
+	Last   KeyList
 	Signed model.KeyList // Last in its signed form
 
 	Passed int // lists after Last that were ignored
 }
 
-// Follow returns the chain that starts at one of the keys in own. lists must be in recorded order. Lists that
+// FollowKeyLists returns the chain that starts at one of the keys in own. lists must be in recorded order. Lists that
 // do not continue the chain are ignored.
-func Follow(own staging.Trust, lists []model.KeyList) Chain {
-	var c Chain
+func FollowKeyLists(own staging.Trust, lists []model.KeyList) KeyChain {
+	var c KeyChain
 	for _, l := range lists {
 		next, err := c.Next(own, l)
 		if err != nil {
@@ -34,8 +34,8 @@ func Follow(own staging.Trust, lists []model.KeyList) Chain {
 
 // Next returns the chain extended by one list, or an error if the list does not continue it. The first list
 // must be signed by one of the keys in own.
-func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
-	l, err := Parse(signed.List)
+func (c KeyChain) Next(own staging.Trust, signed model.KeyList) (KeyChain, error) {
+	l, err := ParseKeyList(signed.List)
 	if err != nil {
 		return c, err
 	}
@@ -64,10 +64,10 @@ func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
 	if err != nil {
 		return c, model.Problemf(model.Refused, "list %d of trusted keys: %v: it has to be signed by %s: `theseus package keys sign`", l.Number, err, signers)
 	}
-	return Chain{Last: l, Signed: signed}, nil
+	return KeyChain{Last: l, Signed: signed}, nil
 }
 
-func (c Chain) digest() string {
+func (c KeyChain) digest() string {
 	if c.Last.Number == 0 {
 		return ""
 	}
@@ -75,14 +75,14 @@ func (c Chain) digest() string {
 }
 
 // hasResavedCopy reports whether sum is the digest of the last list with LF or with CRLF line ends.
-func (c Chain) hasResavedCopy(sum string) bool {
+func (c KeyChain) hasResavedCopy(sum string) bool {
 	plain := strings.ReplaceAll(c.Signed.List, "\r\n", "\n")
 	return sum == digest(plain) || sum == digest(strings.ReplaceAll(plain, "\n", "\r\n"))
 }
 
-// After parses a list and returns a copy to be edited and signed as the next list in the chain.
-func After(text string) (List, error) {
-	l, err := Parse(text)
+// KeyListAfter parses a list and returns a copy to be edited and signed as the next list in the chain.
+func KeyListAfter(text string) (KeyList, error) {
+	l, err := ParseKeyList(text)
 	l.Number, l.After = l.Number+1, digest(text)
 	return l, err
 }

@@ -56,10 +56,10 @@ func (k keys) named(names string) (all []model.TrustedKey) {
 // after returns the signed list that follows before.
 func (k keys) after(before model.KeyList, threshold int, names, revoked, signers string) model.KeyList {
 	k.Helper()
-	l := List{Number: 1}
+	l := KeyList{Number: 1}
 	if before.List != "" {
 		var err error
-		if l, err = After(before.List); err != nil {
+		if l, err = KeyListAfter(before.List); err != nil {
 			k.Fatal(err)
 		}
 	}
@@ -82,7 +82,7 @@ func (k keys) sign(text, signers string) model.KeyList {
 // current returns the names of the keys that a member trusts, given the recorded lists.
 func current(own staging.Trust, lists ...model.KeyList) string {
 	var names []string
-	for _, k := range Follow(own, lists).Last.Keys {
+	for _, k := range FollowKeyLists(own, lists).Last.Keys {
 		names = append(names, k.Name)
 	}
 	return strings.Join(names, " ")
@@ -126,11 +126,11 @@ func TestKeyChain_CRLF(t *testing.T) {
 	first := k.after(model.KeyList{}, 1, "ann", "", "root")
 	resaved := first
 	resaved.List = strings.ReplaceAll(first.List, "\n", "\r\n")
-	if _, err := (Chain{}).Next(own, resaved); err == nil || !strings.Contains(err.Error(), "with LF line ends") {
+	if _, err := (KeyChain{}).Next(own, resaved); err == nil || !strings.Contains(err.Error(), "with LF line ends") {
 		t.Errorf("the list itself: %v", err)
 	}
 	next := k.after(resaved, 1, "bob", "", "ann")
-	if _, err := Follow(own, []model.KeyList{first}).Next(own, next); err == nil || !strings.Contains(err.Error(), "other line ends") {
+	if _, err := FollowKeyLists(own, []model.KeyList{first}).Next(own, next); err == nil || !strings.Contains(err.Error(), "other line ends") {
 		t.Errorf("the list after it: %v", err)
 	}
 }
@@ -144,7 +144,7 @@ func TestRevokedKey_StaysRevoked(t *testing.T) {
 		if got := current(own, one, two, again); got != "b" {
 			t.Errorf("the revoked key is trusted again: %q", got)
 		}
-		_, err := Follow(own, []model.KeyList{one, two}).Next(own, again)
+		_, err := FollowKeyLists(own, []model.KeyList{one, two}).Next(own, again)
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "does not list a as revoked") {
 			t.Error(err)
 		}
@@ -162,7 +162,7 @@ func TestRevokedKey_RecognizedUnderOtherID(t *testing.T) {
 	}
 	raw[2] ^= 1 // a byte of the key ID
 	again := model.TrustedKey{Name: "c", Key: base64.StdEncoding.EncodeToString(raw)}
-	for _, l := range []List{
+	for _, l := range []KeyList{
 		{Number: 1, Threshold: 1, Keys: append(k.named("b"), again), Revoked: k.named("a")},
 		{Number: 1, Threshold: 2, Keys: append(k.named("a"), again)},
 	} {
@@ -201,19 +201,19 @@ func TestKeyChain_NewHostKeyStartsNewChain(t *testing.T) {
 
 func TestList_Invalid(t *testing.T) {
 	k := newKeys(t)
-	good := func() List { return List{Number: 1, Threshold: 1, Keys: k.named("a b")} }
-	for want, corrupt := range map[string]func(*List){
-		`"number" is 0`: func(l *List) { l.Number = 0 },
-		`"number" is 2`: func(l *List) { l.Number = 2 },
-		"0 keys":        func(l *List) { l.Keys = nil },
-		"33 keys":       func(l *List) { l.Keys = slices.Repeat(l.Keys[:1], 33) },
-		"threshold 0":   func(l *List) { l.Threshold = 0 },
-		"threshold 3":   func(l *List) { l.Threshold = 3 },
-		`name "a b"`:    func(l *List) { l.Keys[0].Name = "a b" },
-		"b: the name":   func(l *List) { l.Keys[0].Name = "b" },
-		"c: the name":   func(l *List) { l.Revoked = []model.TrustedKey{{Name: "c", Key: l.Keys[0].Key}} },
-		`"/etc/passwd"`: func(l *List) { l.Keys[0].Key = "/etc/passwd" },
-		`"x" is not`:    func(l *List) { l.Revoked = []model.TrustedKey{{Name: "c", Key: "x"}} },
+	good := func() KeyList { return KeyList{Number: 1, Threshold: 1, Keys: k.named("a b")} }
+	for want, corrupt := range map[string]func(*KeyList){
+		`"number" is 0`: func(l *KeyList) { l.Number = 0 },
+		`"number" is 2`: func(l *KeyList) { l.Number = 2 },
+		"0 keys":        func(l *KeyList) { l.Keys = nil },
+		"33 keys":       func(l *KeyList) { l.Keys = slices.Repeat(l.Keys[:1], 33) },
+		"threshold 0":   func(l *KeyList) { l.Threshold = 0 },
+		"threshold 3":   func(l *KeyList) { l.Threshold = 3 },
+		`name "a b"`:    func(l *KeyList) { l.Keys[0].Name = "a b" },
+		"b: the name":   func(l *KeyList) { l.Keys[0].Name = "b" },
+		"c: the name":   func(l *KeyList) { l.Revoked = []model.TrustedKey{{Name: "c", Key: l.Keys[0].Key}} },
+		`"/etc/passwd"`: func(l *KeyList) { l.Keys[0].Key = "/etc/passwd" },
+		`"x" is not`:    func(l *KeyList) { l.Revoked = []model.TrustedKey{{Name: "c", Key: "x"}} },
 	} {
 		l := good()
 		corrupt(&l)
@@ -222,7 +222,7 @@ func TestList_Invalid(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"", "{}", "[]", `{"number":1,"number":1}`, `{"until":"2030"}`, strings.Repeat(" ", textLimit+1)} {
-		if _, err := Parse(text); model.KindOf(err) != model.Malformed && model.KindOf(err) != model.TooLarge {
+		if _, err := ParseKeyList(text); model.KindOf(err) != model.Malformed && model.KindOf(err) != model.TooLarge {
 			t.Errorf("%.20q: %v", text, err)
 		}
 	}
@@ -231,7 +231,7 @@ func TestList_Invalid(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(`{"number":1,"threshold":1,"keys":[{"name":"a","key":"RWSOEjQyfXejCLYNRgcCuKcKNvtdNeHp20/ZH299iOY1nDpizEH3O/nz"}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		l, err := Parse(text)
+		l, err := ParseKeyList(text)
 		if err != nil {
 			return
 		}
@@ -239,7 +239,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if back, err := Parse(again); err != nil || len(back.Keys) != len(l.Keys) || back.Threshold != l.Threshold {
+		if back, err := ParseKeyList(again); err != nil || len(back.Keys) != len(l.Keys) || back.Threshold != l.Threshold {
 			t.Errorf("%q became %q: %v", text, again, err)
 		}
 	})

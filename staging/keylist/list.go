@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// List holds the keys that may sign packages until the next list replaces it.
-type List struct {
+// KeyList holds the keys that may sign packages until the next list replaces it.
+type KeyList struct {
 	Number    int                `json:"number"`
 	After     string             `json:"after,omitempty"` // hex SHA-256 of the previous list; "" for the first
 	Threshold int                `json:"threshold"`       // signatures required for a package, and for the next list
@@ -30,8 +30,8 @@ const (
 
 var keyName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._@-]{0,63}$`) })
 
-// Parse parses and validates a list.
-func Parse(text string) (l List, err error) {
+// ParseKeyList parses and validates a list.
+func ParseKeyList(text string) (l KeyList, err error) {
 	if len(text) > textLimit {
 		return l, model.Problemf(model.TooLarge, "the list of trusted keys has %d bytes, more than the limit of %d", len(text), textLimit)
 	}
@@ -42,7 +42,7 @@ func Parse(text string) (l List, err error) {
 }
 
 // Text returns the list's text for signing.
-func (l List) Text() (string, error) {
+func (l KeyList) Text() (string, error) {
 	if err := l.check(); err != nil {
 		return "", err
 	}
@@ -51,7 +51,7 @@ func (l List) Text() (string, error) {
 }
 
 // Trust returns a staging.Trust for the list's keys.
-func (l List) Trust() (staging.Trust, error) {
+func (l KeyList) Trust() (staging.Trust, error) {
 	var keys []string
 	for _, k := range l.Keys {
 		keys = append(keys, k.Key)
@@ -60,7 +60,7 @@ func (l List) Trust() (staging.Trust, error) {
 }
 
 // check validates a list on its own.
-func (l List) check() error {
+func (l KeyList) check() error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Malformed, "the list of trusted keys: "+format, args...)
 	}

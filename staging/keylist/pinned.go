@@ -7,26 +7,26 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Pinned holds a service's pinned keys after the key lists have been applied.
+// PinnedKeys holds a service's pinned keys after the key lists have been applied.
 //
 // The service follows the chain that starts at one of its keys. If there is none, it joins a chain at the
 // first list that names one of its keys. That list is not verified, so it can only remove keys. Removing keys
 // is safe, so a revocation in any list counts too.
-type Pinned struct {
+type PinnedKeys struct {
 	Keys  []string        // the keys that may sign the service's packages
 	Lists []model.KeyList // the lists that were applied, in order
 
-	chain Chain
+	chain KeyChain
 	own   bool
 }
 
-// Pin applies lists to the pinned keys. If own is set, the pinned keys belong to the service. A list can then
+// PinKeys applies lists to the pinned keys. If own is set, the pinned keys belong to the service. A list can then
 // add a key only as the replacement of a key that it removes, and only if one of the service's keys signed the
 // list. Otherwise all keys of each list count, as for a member.
-func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
-	p := Pinned{Keys: slices.Clone(keys), own: own}
+func PinKeys(keys []string, own bool, lists []model.KeyList) (PinnedKeys, error) {
+	p := PinnedKeys{Keys: slices.Clone(keys), own: own}
 	for _, signed := range lists {
-		l, err := Parse(signed.List)
+		l, err := ParseKeyList(signed.List)
 		if err != nil || slices.Contains(p.Lists, signed) {
 			continue
 		}
@@ -43,7 +43,7 @@ func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
 			p.Keys, p.chain = p.after(l, vouched), next
 		case p.chain.Last.Number == 0 && (names(l.Keys) || vouched):
 			p.own = true
-			p.Keys, p.chain = p.after(l, vouched), Chain{Last: l, Signed: signed}
+			p.Keys, p.chain = p.after(l, vouched), KeyChain{Last: l, Signed: signed}
 		case !names(l.Revoked):
 			continue
 		}
@@ -55,7 +55,7 @@ func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
 
 // after returns the service's keys after applying a list. vouched means that one of the service's keys signed
 // the list.
-func (p Pinned) after(l List, vouched bool) (keys []string) {
+func (p PinnedKeys) after(l KeyList, vouched bool) (keys []string) {
 	before := p.chain.Last.Keys
 	var gone []string // the names of the removed keys in the previous list; "" for a signer that was in no list
 	for _, key := range p.Keys {
@@ -86,7 +86,7 @@ func index(among []model.TrustedKey, key string) int {
 func has(among []model.TrustedKey, key string) bool { return index(among, key) >= 0 }
 
 // Verify accepts a package that is signed by one of the service's keys and meets the last list's threshold.
-func (p Pinned) Verify(proof staging.Proof) (staging.Facts, error) {
+func (p PinnedKeys) Verify(proof staging.Proof) (staging.Facts, error) {
 	if p.chain.Last.Threshold > 1 {
 		trust, err := p.chain.Last.Trust()
 		if err == nil {

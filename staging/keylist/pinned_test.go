@@ -13,7 +13,7 @@ func TestPin_AppliesKeyListsToPinnedKeys(t *testing.T) {
 	one := k.after(model.KeyList{}, 1, "a b", "", "root")
 	byA := k.after(model.KeyList{}, 1, "a b", "", "a")
 	two := k.after(one, 1, "b", "a", "b")
-	renewed, _ := After(byA.List)
+	renewed, _ := KeyListAfter(byA.List)
 	renewed.Keys = []model.TrustedKey{{Name: "a", Key: k.of("a2").Public()}, {Name: "b", Key: k.of("b2").Public()}}
 	text, _ := renewed.Text()
 	for name, c := range map[string]struct {
@@ -42,8 +42,8 @@ func TestPin_AppliesKeyListsToPinnedKeys(t *testing.T) {
 			want = append(want, k.of(key).Public())
 		}
 		pinned := []string{k.of(c.pinned).Public()}
-		p, err := Pin(pinned, c.own, c.lists)
-		stored, _ := Pin(pinned, c.own, p.Lists)
+		p, err := PinKeys(pinned, c.own, c.lists)
+		stored, _ := PinKeys(pinned, c.own, p.Lists)
 		if err != nil || !slices.Equal(p.Keys, want) || !slices.Equal(stored.Keys, want) {
 			t.Errorf("%s: keys %v, by the stored lists %v, want %s: %v", name, p.Keys, stored.Keys, c.want, err)
 		}

@@ -18,12 +18,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kept is the maximum number of lines per class; the oldest are dropped first. All members must agree on it,
+// AuditKept is the maximum number of lines per class; the oldest are dropped first. All members must agree on it,
 // so it cannot change.
-const Kept = 10_000
+const AuditKept = 10_000
 
-// Digest returns the hash of a line without its newline. The next line of the chain records it.
-func Digest(line []byte) string {
+// AuditDigest returns the hash of a line without its newline. The next line of the chain records it.
+func AuditDigest(line []byte) string {
 	sum := sha256.Sum256(line)
 	return hex.EncodeToString(sum[:])
 }
@@ -44,9 +44,9 @@ func (c *chain) last() (model.Act, string) {
 	return c.acts[n], c.digests[n]
 }
 
-// Read parses lines, oldest first, and verifies each chain. The input must include the lines that were added
+// ReadTrail parses lines, oldest first, and verifies each chain. The input must include the lines that were added
 // during the export, since each new line may have evicted an old one.
-func Read(lines [][]byte) (*Trail, error) {
+func ReadTrail(lines [][]byte) (*Trail, error) {
 	t := &Trail{chains: map[model.AuditClass]*chain{}}
 	broken := map[model.AuditClass]error{} // report only the first error of each class
 	for i, line := range lines {
@@ -58,12 +58,12 @@ func Read(lines [][]byte) (*Trail, error) {
 			t.Unchained++
 			continue
 		}
-		if err := t.add(a, Digest(bytes.TrimSpace(line))); err != nil && broken[a.Class] == nil {
+		if err := t.add(a, AuditDigest(bytes.TrimSpace(line))); err != nil && broken[a.Class] == nil {
 			broken[a.Class] = err
 		}
 	}
 	for class, c := range t.chains {
-		if first := c.acts[0].Seq; first > 1 && len(c.acts) < Kept { // lines are dropped only when a class is full
+		if first := c.acts[0].Seq; first > 1 && len(c.acts) < AuditKept { // lines are dropped only when a class is full
 			broken[class] = errors.Join(broken[class], fmt.Errorf("class %s: it begins with line %d and has only %d lines: older ones were deleted", class, first, len(c.acts)))
 		}
 	}
@@ -92,8 +92,8 @@ func (t *Trail) add(a model.Act, digest string) (err error) {
 	return err
 }
 
-// Summary describes the lines of one class.
-type Summary struct {
+// TrailSummary describes the lines of one class.
+type TrailSummary struct {
 	Class model.AuditClass
 	Lines int
 	First string // time of the first line
@@ -103,11 +103,11 @@ type Summary struct {
 }
 
 // Summaries returns a summary of each class, sorted by name. earlier may be nil.
-func (t *Trail) Summaries(earlier *Trail) (all []Summary) {
+func (t *Trail) Summaries(earlier *Trail) (all []TrailSummary) {
 	for _, class := range slices.Sorted(maps.Keys(t.chains)) {
 		c := t.chains[class]
 		last, _ := c.last()
-		s := Summary{Class: class, Lines: len(c.acts), First: c.acts[0].At, Last: last.At, Taken: last.Taken}
+		s := TrailSummary{Class: class, Lines: len(c.acts), First: c.acts[0].At, Last: last.At, Taken: last.Taken}
 		if earlier != nil && earlier.chains[class] != nil {
 			s.Same = len(shared(earlier.chains[class], c))
 		}

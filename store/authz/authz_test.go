@@ -104,7 +104,7 @@ func bodies(member string) map[fsm.Op]any {
 		fsm.OpJobWrite:        fsm.JobWrite{ID: "j", Op: fsm.OpProfileDelete, Body: json.RawMessage(`{}`)},
 		fsm.OpMemberEnrol:     fsm.MemberEnrol{Enrolment: model.Enrolment{ID: member}},
 		fsm.OpMemberReport:    fsm.MemberReport{Member: model.Member{ID: member, Name: member}},
-		fsm.OpNoticeEnd:       fsm.NoticeEnd{Attempt: outbox.Attempt{Member: member}},
+		fsm.OpNoticeEnd:       fsm.NoticeEnd{SendAttempt: outbox.SendAttempt{Member: member}},
 		fsm.OpProbe:           fsm.Probe{Member: member},
 		fsm.OpStageAnnounce:   fsm.StageAnnounce{Staging: model.Staging{Receiver: member}},
 		fsm.OpStageAnswer:     vote,

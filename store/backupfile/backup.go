@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// Format is the only backup format so far.
-	Format = 1
+	// BackupFormat is the only backup format so far.
+	BackupFormat = 1
 	// KeyLimit bounds the key of a record, which is a name in the store.
 	KeyLimit = 1024
 	// lineLimit bounds a line, far above the largest record that a command can make.
@@ -37,8 +37,8 @@ const (
 	Users      = "users"
 )
 
-// Kinds returns the record kinds in the order in which a backup holds them.
-func Kinds() []string {
+// RecordKinds returns the record kinds in the order in which a backup holds them.
+func RecordKinds() []string {
 	return []string{History, Migrations, Withheld, Settings, Evidence, Profiles, Users}
 }
 
@@ -67,23 +67,23 @@ type trailer struct {
 	SHA256  string `json:"sha256"`
 }
 
-// Writer writes a backup. It keeps the first error, which Close returns.
-type Writer struct {
+// BackupWriter writes a backup. It keeps the first error, which Close returns.
+type BackupWriter struct {
 	to      *bufio.Writer
 	sum     hash.Hash
 	records int
 	err     error
 }
 
-// NewWriter starts a backup by writing its header.
-func NewWriter(w io.Writer, h model.BackupHeader) *Writer {
-	b := &Writer{to: bufio.NewWriter(w), sum: sha256.New()}
+// NewBackupWriter starts a backup by writing its header.
+func NewBackupWriter(w io.Writer, h model.BackupHeader) *BackupWriter {
+	b := &BackupWriter{to: bufio.NewWriter(w), sum: sha256.New()}
 	b.line(h)
 	return b
 }
 
 // Add writes a record, which must sort after the previous one.
-func (b *Writer) Add(r Record) error {
+func (b *BackupWriter) Add(r Record) error {
 	if r.Bucket == History && b.err == nil {
 		r.Value, b.err = foldNewer(r.Value)
 	}
@@ -96,7 +96,7 @@ func (b *Writer) Add(r Record) error {
 }
 
 // Close ends the backup and returns the SHA-256 in its last line.
-func (b *Writer) Close() (sum string, err error) {
+func (b *BackupWriter) Close() (sum string, err error) {
 	sum = hex.EncodeToString(b.sum.Sum(nil))
 	b.line(trailer{Records: b.records, SHA256: sum})
 	if b.err == nil {
@@ -105,7 +105,7 @@ func (b *Writer) Close() (sum string, err error) {
 	return sum, b.err
 }
 
-func (b *Writer) line(v any) {
+func (b *BackupWriter) line(v any) {
 	if b.err != nil {
 		return
 	}

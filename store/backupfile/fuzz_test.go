@@ -10,7 +10,7 @@ import (
 
 // sealed appends a valid trailer to lines, since a fuzzer cannot guess checksums.
 func sealed(lines []byte) []byte {
-	b := NewWriter(nil, model.BackupHeader{})
+	b := NewBackupWriter(nil, model.BackupHeader{})
 	b.sum.Reset()
 	b.sum.Write(lines)
 	var out bytes.Buffer
@@ -26,7 +26,7 @@ func sealed(lines []byte) []byte {
 // Any backup that can be read survives a round trip.
 func FuzzBackup(f *testing.F) {
 	var real bytes.Buffer
-	w := NewWriter(&real, model.BackupHeader{Format: Format, Version: "1.0.0", Level: 5})
+	w := NewBackupWriter(&real, model.BackupHeader{Format: BackupFormat, Version: "1.0.0", Level: 5})
 	for _, r := range []Record{
 		{History, []byte{1}, json.RawMessage(`{"id":"u","phase":"finished"}`)},
 		{Profiles, []byte("p"), json.RawMessage(`{"Name":"p","Params":{"a":1e3}}`)},
@@ -39,7 +39,7 @@ func FuzzBackup(f *testing.F) {
 	if _, err := w.Close(); err != nil {
 		f.Fatal(err)
 	}
-	if _, err := Read(bytes.NewReader(real.Bytes()), nil); err != nil {
+	if _, err := ReadBackup(bytes.NewReader(real.Bytes()), nil); err != nil {
 		f.Fatal(err)
 	}
 	lines := bytes.TrimSuffix(real.Bytes(), []byte("\n"))
@@ -48,10 +48,10 @@ func FuzzBackup(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		for _, file := range [][]byte{raw, sealed(raw)} {
 			var again bytes.Buffer
-			var w *Writer
-			found, err := Read(bytes.NewReader(file), func(h model.BackupHeader, r Record) error {
+			var w *BackupWriter
+			found, err := ReadBackup(bytes.NewReader(file), func(h model.BackupHeader, r Record) error {
 				if w == nil {
-					w = NewWriter(&again, h)
+					w = NewBackupWriter(&again, h)
 				}
 				return w.Add(r)
 			})
@@ -61,11 +61,11 @@ func FuzzBackup(f *testing.F) {
 			if _, err := w.Close(); err != nil {
 				t.Fatal(err)
 			}
-			same, err := Read(&again, nil)
+			same, err := ReadBackup(&again, nil)
 			if err != nil || same.Digest != found.Digest || same.Records != found.Records || same.Header != found.Header {
 				t.Fatalf("%+v was re-encoded as %+v: %v", found, same, err)
 			}
-			h, sum, err := Peek(bytes.NewReader(file), int64(len(file)))
+			h, sum, err := PeekBackup(bytes.NewReader(file), int64(len(file)))
 			if err != nil || h != found.Header || sum != found.SHA256 {
 				t.Fatalf("Peek returned %+v with %s: %v", h, sum, err)
 			}

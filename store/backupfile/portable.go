@@ -71,7 +71,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 }
 
 // foldNewer returns a history record in the form that every release reads. It leaves a record unchanged if it
-// has no newer fields, or is invalid; Read refuses an invalid one.
+// has no newer fields, or is invalid; ReadBackup refuses an invalid one.
 func foldNewer(value json.RawMessage) (json.RawMessage, error) {
 	var whole model.Upgrade
 	if strictjson.Known(value, &whole) != nil {

@@ -57,7 +57,7 @@ func record[T any](t *testing.T, bucket string, value T) Record {
 func write(t *testing.T, records ...Record) []byte {
 	t.Helper()
 	var file bytes.Buffer
-	w := NewWriter(&file, filled[model.BackupHeader]())
+	w := NewBackupWriter(&file, filled[model.BackupHeader]())
 	for _, r := range records {
 		if err := w.Add(r); err != nil {
 			t.Fatal(err)
@@ -121,7 +121,7 @@ func TestRead_RestoresHistoryByteForByte(t *testing.T) {
 			want := record(t, History, u)
 			file := write(t, want)
 			var got Record
-			if _, err := Read(bytes.NewReader(file), func(_ model.BackupHeader, r Record) error { got = r; return nil }); err != nil {
+			if _, err := ReadBackup(bytes.NewReader(file), func(_ model.BackupHeader, r Record) error { got = r; return nil }); err != nil {
 				t.Fatal(err)
 			}
 			if !bytes.Equal(got.Value, want.Value) {

@@ -17,9 +17,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Read reads a whole backup, validates each line and passes each record to f, which may be nil. If it returns
+// ReadBackup reads a whole backup, validates each line and passes each record to f, which may be nil. If it returns
 // an error, discard the result and the records that f received: the file may be damaged.
-func Read(r io.Reader, f func(model.BackupHeader, Record) error) (model.BackupContents, error) {
+func ReadBackup(r io.Reader, f func(model.BackupHeader, Record) error) (model.BackupContents, error) {
 	b := &reader{from: bufio.NewReaderSize(r, 64<<10), sum: sha256.New(), digest: sha256.New()}
 	err := b.header()
 	for more := true; err == nil && more; {
@@ -83,8 +83,8 @@ func (b *reader) header() error {
 	if bytes.HasSuffix(line, []byte("\r\n")) {
 		return errors.New("its line ends were changed to CRLF, which breaks its checksum: copy the backup again in binary mode, or convert it back with dos2unix")
 	}
-	if peek.Format != Format {
-		return fmt.Errorf("format %d is not known to this version, which reads format %d: use a later version", peek.Format, Format)
+	if peek.Format != BackupFormat {
+		return fmt.Errorf("format %d is not known to this version, which reads format %d: use a later version", peek.Format, BackupFormat)
 	}
 	if err := strictjson.Known(line, &b.found.Header); err != nil {
 		return fmt.Errorf("header: %w", err)
@@ -195,8 +195,8 @@ func (b *reader) end(line []byte) error {
 	return nil
 }
 
-// Peek reads the first and the last line of a backup, and nothing between.
-func Peek(r io.ReaderAt, size int64) (h model.BackupHeader, sum string, err error) {
+// PeekBackup reads the first and the last line of a backup, and nothing between.
+func PeekBackup(r io.ReaderAt, size int64) (h model.BackupHeader, sum string, err error) {
 	b := &reader{from: bufio.NewReader(io.NewSectionReader(r, 0, size)), sum: sha256.New()}
 	if err := b.header(); err != nil {
 		return h, "", fmt.Errorf("read the header of the backup: %w", err)

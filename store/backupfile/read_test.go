@@ -12,7 +12,7 @@ import (
 
 func TestRead_ExplainsCompressedOrReencodedFile(t *testing.T) {
 	var plain, packed bytes.Buffer
-	_, err := NewWriter(&plain, model.BackupHeader{Format: Format}).Close()
+	_, err := NewBackupWriter(&plain, model.BackupHeader{Format: BackupFormat}).Close()
 	zip := gzip.NewWriter(&packed)
 	_, zipErr := zip.Write(plain.Bytes())
 	if err := errors.Join(err, zipErr, zip.Close()); err != nil {
@@ -23,7 +23,7 @@ func TestRead_ExplainsCompressedOrReencodedFile(t *testing.T) {
 		"gunzip":          packed.String(),
 		"byte-order mark": "\ufeff" + plain.String(),
 	} {
-		if _, err := Read(strings.NewReader(file), nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadBackup(strings.NewReader(file), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -43,7 +43,7 @@ func (v *View) Approved(run string, schedule *string) (proof.Approved, error) {
 func approveRun(e entry, c RunApprove) error {
 	key := keyRunApprovals
 	err := changeUpgrade(e, c.Approval.Run, c.Note, func(u *model.Upgrade) error {
-		if !hostrun.Is(u) || u.Status() != "working" {
+		if !hostrun.IsPatch(u) || u.Status() != "working" {
 			return ErrConflict
 		}
 		if s := u.Archive.Hosts.Scheduled; s != nil && e.has(scheduleKey(s.Schedule)) {
@@ -63,7 +63,7 @@ func addApprovals(e entry, key []byte, more ...proof.Approval) error {
 	if err != nil {
 		return err
 	}
-	return put(e.tx, bucketRecords, key, proof.Bounded(append(all, more...)))
+	return put(e.tx, bucketRecords, key, proof.BoundApprovals(append(all, more...)))
 }
 
 // takeApprovalsBack removes the versions of some entries from all approvals, so that the end of an entry cannot bring an
@@ -82,7 +82,7 @@ func takeApprovalsBack(e entry, entries []model.Withheld) error {
 		keys = append(keys, approvalsKey(s.Name))
 	}
 	for _, key := range keys {
-		if err := takeBackUnder(e, key, withheld.Versions(entries)); err != nil {
+		if err := takeBackUnder(e, key, withheld.WithheldVersions(entries)); err != nil {
 			return err
 		}
 	}

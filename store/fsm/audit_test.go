@@ -62,7 +62,7 @@ func (c *commands) trail() (lines [][]byte) {
 
 func (c *commands) verified() *auditfile.Trail {
 	c.t.Helper()
-	trail, err := auditfile.Read(c.trail())
+	trail, err := auditfile.ReadTrail(c.trail())
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -124,9 +124,9 @@ func TestAudit_DetectsTampering(t *testing.T) {
 		c.note(model.AuditAdmin, fmt.Sprint("act ", i))
 		c.note(model.AuditData, fmt.Sprint("write ", i))
 	}
-	export := c.verified()
+	exportName := c.verified()
 	c.note(model.AuditAdmin, "later")
-	if err := c.verified().Continues(export); err != nil {
+	if err := c.verified().Continues(exportName); err != nil {
 		t.Errorf("extended trail: %v", err)
 	}
 	whole := c.trail()
@@ -139,11 +139,11 @@ func TestAudit_DetectsTampering(t *testing.T) {
 		"were deleted":    whole[2:],
 		"read line 1 of ": {[]byte("x")},
 	} {
-		if _, err := auditfile.Read(trail); err == nil || !strings.Contains(err.Error(), name) {
+		if _, err := auditfile.ReadTrail(trail); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := auditfile.Read(whole); err != nil {
+	if _, err := auditfile.ReadTrail(whole); err != nil {
 		t.Errorf("unmodified trail: %v", err)
 	}
 
@@ -152,12 +152,12 @@ func TestAudit_DetectsTampering(t *testing.T) {
 		again.note(model.AuditAdmin, fmt.Sprint("act ", i%3))
 		again.note(model.AuditData, fmt.Sprint("write ", i))
 	}
-	if err := again.verified().Continues(export); err == nil || !strings.Contains(err.Error(), "class admin: line 1 ") {
+	if err := again.verified().Continues(exportName); err == nil || !strings.Contains(err.Error(), "class admin: line 1 ") {
 		t.Errorf("written again: %v", err)
 	}
 	shorter := newCommands(t)
 	shorter.note(model.AuditData, "write 0")
-	if err := shorter.verified().Continues(export); err == nil || !strings.Contains(err.Error(), "class admin: the cluster has none of its 5 lines") || !strings.Contains(err.Error(), "class data: the cluster's trail ends with line 1") {
+	if err := shorter.verified().Continues(exportName); err == nil || !strings.Contains(err.Error(), "class admin: the cluster has none of its 5 lines") || !strings.Contains(err.Error(), "class data: the cluster's trail ends with line 1") {
 		t.Errorf("cut short: %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // backedUp reports whether a bucket is included in backups. The other buckets are secret or specific to this
 // cluster: its identity with the CA's key, members, tokens, work in progress and the answers to commands.
-func backedUp(bucket []byte) bool { return slices.Contains(backupfile.Kinds(), string(bucket)) }
+func backedUp(bucket []byte) bool { return slices.Contains(backupfile.RecordKinds(), string(bucket)) }
 
 // hasBucket reports whether a kind of backed-up records has a bucket of the same name. The others are parts of
 // bucketRecords.
@@ -20,7 +20,7 @@ func hasBucket(kind string) bool { return kind != backupfile.Settings && kind !=
 
 // WriteBackup writes a consistent backup to w and returns its SHA-256.
 func (v *View) WriteBackup(w io.Writer, h model.BackupHeader) (sum string, err error) {
-	b := backupfile.NewWriter(w, h)
+	b := backupfile.NewBackupWriter(w, h)
 	if err := eachBackedUp(v.tx, b.Add); err != nil {
 		return "", err
 	}
@@ -28,7 +28,7 @@ func (v *View) WriteBackup(w io.Writer, h model.BackupHeader) (sum string, err e
 }
 
 func eachBackedUp(tx *bolt.Tx, f func(backupfile.Record) error) error {
-	for _, kind := range backupfile.Kinds() {
+	for _, kind := range backupfile.RecordKinds() {
 		visit := func(key, value []byte) error { return f(backupfile.Record{Bucket: kind, Key: key, Value: value}) }
 		var err error
 		switch kind {

@@ -74,7 +74,7 @@ func TestRestore_Holds(t *testing.T) {
 	old := labelledEstate(t, Level)
 	holidays := hold.Blackout{Blackout: model.Blackout{Name: "holidays", On: "env=staging"}, By: "eve"}
 	old.must(OpBlackoutPut, BlackoutPut{Blackout: holidays})
-	shop := AlertsPut{hold.Source{AlertSource: model.AlertSource{Name: "shop"}}, model.AlertServer{URL: "https://secret.example"}}
+	shop := AlertsPut{hold.AlertSource{AlertSource: model.AlertSource{Name: "shop"}}, model.AlertServer{URL: "https://secret.example"}}
 	old.must(OpAlertsPut, shop)
 	all, found, err := readAll(old.backup())
 	if err != nil || bytes.Contains(old.backup(), []byte("secret.example")) {

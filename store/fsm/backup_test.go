@@ -36,7 +36,7 @@ func (c *commands) backup() []byte {
 	c.t.Helper()
 	var b bytes.Buffer
 	err := c.View(func(v *View) error {
-		_, err := v.WriteBackup(&b, model.BackupHeader{Format: backupfile.Format, Version: "1.0.0", Cluster: "old", Index: v.Index()})
+		_, err := v.WriteBackup(&b, model.BackupHeader{Format: backupfile.BackupFormat, Version: "1.0.0", Cluster: "old", Index: v.Index()})
 		return err
 	})
 	if err != nil {
@@ -54,7 +54,7 @@ func (c *commands) recordsDigest() (digest string) {
 }
 
 func readAll(file []byte) (all []backupfile.Record, found model.BackupContents, err error) {
-	found, err = backupfile.Read(bytes.NewReader(file), func(_ model.BackupHeader, r backupfile.Record) error {
+	found, err = backupfile.ReadBackup(bytes.NewReader(file), func(_ model.BackupHeader, r backupfile.Record) error {
 		all = append(all, r)
 		return nil
 	})
@@ -196,7 +196,7 @@ func TestBackup_EveryBucketClassified(t *testing.T) {
 			t.Errorf("%s: left out %v, carried %v", bucket, out, backedUp(bucket))
 		}
 	}
-	if !slices.IsSorted(backupfile.Kinds()) {
+	if !slices.IsSorted(backupfile.RecordKinds()) {
 		t.Error("a backup would be out of order")
 	}
 }

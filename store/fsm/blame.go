@@ -17,7 +17,7 @@ const OpHostRepaired Op = "host.repaired"
 
 func noteRepaired(e entry, c UpgradeMember) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if u.Phase != model.PhaseFailed || !hostrun.Is(u) || !hostrun.Kind.LeftIll(*p) {
+		if u.Phase != model.PhaseFailed || !hostrun.IsPatch(u) || !hostrun.Kind.LeftIll(*p) {
 			return ErrConflict
 		}
 		work := *cmp.Or(p.Host, &model.HostWork{})
@@ -42,7 +42,7 @@ func blameHost(e entry, id, member string) error {
 	}
 	return changeRecord(e, id, func(u *model.Upgrade) error {
 		row := u.Member(member)
-		if !hostrun.Is(u) || row.Host == nil {
+		if !hostrun.IsPatch(u) || row.Host == nil {
 			return nil
 		}
 		if hostrun.Untouched(*row) && row.Host.Blame == nil { // a bake may blame the updates of an earlier run
@@ -108,7 +108,7 @@ func settleBlame(e entry, u *model.Upgrade, row model.Progress, host string) ([]
 }
 
 func isSameSet(a, b []model.Withheld) bool {
-	inB := withheld.Versions(b)
+	inB := withheld.WithheldVersions(b)
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(w model.Withheld) bool { return !slices.Contains(inB, w.PackageVersion) })
 }
 
@@ -138,7 +138,7 @@ func clearSuspects(e entry, u *model.Upgrade) error {
 	var cleared, keptBack []model.Withheld
 	for _, w := range all {
 		retried := isTried(w, u) || w.Run != "" && hostrun.RetriesFailed(u.Options)
-		if retried && withheld.Matches(w.PackageVersion, installed, sources) {
+		if retried && withheld.Withholds(w.PackageVersion, installed, sources) {
 			cleared = append(cleared, w)
 		} else if isTried(w, u) {
 			keptBack = append(keptBack, w)
@@ -159,7 +159,7 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 		return err
 	}
 	explains := func(w model.Withheld) bool {
-		return w.Run != u.ID && withheld.Matches(w.PackageVersion, updates, row.Host.Sources)
+		return w.Run != u.ID && withheld.Withholds(w.PackageVersion, updates, row.Host.Sources)
 	}
 	if !slices.ContainsFunc(all, explains) {
 		if err := addWithheld(e, entries); err != nil {
@@ -172,7 +172,7 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 			continue
 		}
 		baking := hostrun.Changes(run)
-		i := slices.IndexFunc(entries, func(w model.Withheld) bool { return withheld.Matches(w.PackageVersion, baking, nil) })
+		i := slices.IndexFunc(entries, func(w model.Withheld) bool { return withheld.Withholds(w.PackageVersion, baking, nil) })
 		if i < 0 {
 			continue
 		}
@@ -187,7 +187,7 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 
 // withholdPatch stores the entries of the undo of a run. No schedule continues that patch.
 func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
-	if !hostrun.Is(undo) || undo.Archive.Hosts.UndoOf == "" {
+	if !hostrun.IsPatch(undo) || undo.Archive.Hosts.UndoOf == "" {
 		return nil
 	}
 	v := NewView(e.tx)
@@ -217,7 +217,7 @@ func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
 
 // takesBack reports whether a run is the undo of the patch that another belongs to.
 func takesBack(undo, u *model.Upgrade) bool {
-	return hostrun.Is(undo) && hostrun.Updates(u) && undo.Archive.Hosts.UndoOf == hostrun.PatchID(u)
+	return hostrun.IsPatch(undo) && hostrun.Updates(u) && undo.Archive.Hosts.UndoOf == hostrun.PatchID(u)
 }
 
 // mayEndForUndo reports whether the undo of a run can take its place. A host that only waits in its turn loses that turn: it may

@@ -42,7 +42,7 @@ func withholdPatchAtLevel10(e entry, undo *model.Upgrade, evidence []model.Packa
 	}
 	changes, sources := hostrun.Changes(last), hostrun.Sources(last)
 	explains := func(w model.Withheld) bool {
-		return w.Run == last.ID || withheld.Matches(w.PackageVersion, changes, sources)
+		return w.Run == last.ID || withheld.Withholds(w.PackageVersion, changes, sources)
 	}
 	if slices.ContainsFunc(all, explains) {
 		return nil
@@ -73,7 +73,7 @@ func acquitBakeSuspects(e entry, culprit model.Withheld) error {
 	explained := map[string]bool{} // by run
 	for _, up := range runs {
 		if up.ID != culprit.Run && slices.ContainsFunc(up.Members, failedInBake) {
-			explained[up.ID] = withheld.Matches(culprit.PackageVersion, hostrun.Changes(&up), hostrun.Sources(&up))
+			explained[up.ID] = withheld.Withholds(culprit.PackageVersion, hostrun.Changes(&up), hostrun.Sources(&up))
 		}
 	}
 	all, err := v.Withheld()

@@ -89,7 +89,7 @@ func dropReleasedPoints(e entry, before model.Member) error {
 	}
 	return changeServiceData(e, func(d *model.ServiceData) error {
 		d.Points = slices.DeleteFunc(d.Points, func(p model.DataPoint) bool {
-			return released(p) && !dataplan.Exists(p.Service, p.Cluster, estate.Members)
+			return released(p) && !dataplan.HasCluster(p.Service, p.Cluster, estate.Members)
 		})
 		return nil
 	})

@@ -11,7 +11,7 @@ import (
 
 // decoded caches the records that grow with the cluster, or whose number does, and those that loops poll. Every member
 // reads them for each command of a run, and would spend most of its time decoding them.
-var decoded = memo.New(16384)
+var decoded = memo.NewCache(16384)
 
 // cached reports whether a record is kept in decoded.
 func cached(bucket, key, raw []byte) bool {

@@ -122,7 +122,7 @@ func (t Table) gate(name Op, raw json.RawMessage, cluster model.Cluster) error {
 
 // gateFields refuses a body that has a field whose level tag is above the cluster's level.
 func gateFields(raw json.RawMessage, body reflect.Type, cluster model.Cluster) error {
-	later, err := fieldlevel.Find(raw, body, cluster.Level)
+	later, err := fieldlevel.FindLater(raw, body, cluster.Level)
 	if later == nil {
 		return err
 	}

@@ -27,15 +27,15 @@ type BlackoutPut struct {
 
 // AlertsPut adds or replaces a source of alerts. It returns ErrInvalid at the limit.
 type AlertsPut struct {
-	Source hold.Source       `json:"source"`
+	Source hold.AlertSource  `json:"source"`
 	Server model.AlertServer `json:"server"`
 }
 
 // AlertsSeen stores a source's answers, unless it has been set again since SetAt.
 type AlertsSeen struct {
-	Name  string    `json:"name"`
-	SetAt string    `json:"set-at"`
-	Seen  hold.Seen `json:"seen"`
+	Name  string          `json:"name"`
+	SetAt string          `json:"set-at"`
+	Seen  hold.AlertsSeen `json:"seen"`
 }
 
 // HoldRef names the blackout or the source of alerts to delete.
@@ -48,8 +48,8 @@ var keyHolds = []byte("holds")
 func alertServerKey(name string) []byte { return []byte("alert-server/" + name) }
 
 // Holds returns the blackouts and the sources of alerts.
-func (v *View) Holds() (hold.Record, error) {
-	r, _, err := get[hold.Record](v.tx, bucketRecords, keyHolds)
+func (v *View) Holds() (hold.HoldRecord, error) {
+	r, _, err := get[hold.HoldRecord](v.tx, bucketRecords, keyHolds)
 	return r, err
 }
 
@@ -64,7 +64,7 @@ func (v *View) AlertServers() ([]model.AlertServer, error) {
 	return listPrefix[model.AlertServer](v.tx, bucketRecords, alertServerKey(""))
 }
 
-func changeHolds(e entry, change func(*hold.Record) error) error {
+func changeHolds(e entry, change func(*hold.HoldRecord) error) error {
 	r, err := NewView(e.tx).Holds()
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func changeHolds(e entry, change func(*hold.Record) error) error {
 }
 
 func putBlackout(e entry, c BlackoutPut) error {
-	return changeHolds(e, func(r *hold.Record) error {
+	return changeHolds(e, func(r *hold.HoldRecord) error {
 		if !r.PutBlackout(c.Blackout, e.at) {
 			return ErrInvalid
 		}
@@ -85,7 +85,7 @@ func putBlackout(e entry, c BlackoutPut) error {
 }
 
 func deleteBlackout(e entry, c HoldRef) error {
-	return changeHolds(e, func(r *hold.Record) error {
+	return changeHolds(e, func(r *hold.HoldRecord) error {
 		if !r.RemoveBlackout(c.Name, e.at) {
 			return ErrNotFound
 		}
@@ -95,13 +95,13 @@ func deleteBlackout(e entry, c HoldRef) error {
 
 func putAlerts(e entry, c AlertsPut) error {
 	name := c.Source.Name
-	err := changeHolds(e, func(r *hold.Record) error {
-		r.Sources = slices.DeleteFunc(r.Sources, func(s hold.Source) bool { return s.Name == name })
+	err := changeHolds(e, func(r *hold.HoldRecord) error {
+		r.Sources = slices.DeleteFunc(r.Sources, func(s hold.AlertSource) bool { return s.Name == name })
 		if len(r.Sources) >= hold.SourceLimit || len(alertServerKey(name)) > keyLimit {
 			return ErrInvalid
 		}
 		r.Sources = append(r.Sources, c.Source)
-		slices.SortFunc(r.Sources, func(a, b hold.Source) int { return cmp.Compare(a.Name, b.Name) })
+		slices.SortFunc(r.Sources, func(a, b hold.AlertSource) int { return cmp.Compare(a.Name, b.Name) })
 		return nil
 	})
 	if err != nil || c.Server.URL == "" {
@@ -114,11 +114,11 @@ func putAlerts(e entry, c AlertsPut) error {
 }
 
 func deleteAlerts(e entry, c HoldRef) error {
-	err := changeHolds(e, func(r *hold.Record) error {
+	err := changeHolds(e, func(r *hold.HoldRecord) error {
 		if r.Source(c.Name) == nil {
 			return ErrNotFound
 		}
-		r.Sources = slices.DeleteFunc(r.Sources, func(s hold.Source) bool { return s.Name == c.Name })
+		r.Sources = slices.DeleteFunc(r.Sources, func(s hold.AlertSource) bool { return s.Name == c.Name })
 		return nil
 	})
 	if err != nil {
@@ -131,7 +131,7 @@ func deleteAlerts(e entry, c HoldRef) error {
 }
 
 func noteAlerts(e entry, c AlertsSeen) error {
-	return changeHolds(e, func(r *hold.Record) error {
+	return changeHolds(e, func(r *hold.HoldRecord) error {
 		s := r.Source(c.Name)
 		if s == nil || s.SetAt != c.SetAt {
 			return ErrConflict
@@ -147,13 +147,13 @@ func restoreHold(e entry, s backupfile.Setting) error {
 	if s.Blackout == nil && s.Alerts == nil {
 		return nil
 	}
-	return changeHolds(e, func(r *hold.Record) error {
+	return changeHolds(e, func(r *hold.HoldRecord) error {
 		if s.Blackout != nil && r.Blackout(s.Blackout.Name) == nil {
 			r.Blackouts = append(r.Blackouts, hold.Blackout{Blackout: *s.Blackout, By: s.By})
 		}
 		if s.Alerts != nil && r.Source(s.Alerts.Name) == nil {
-			unknown := hold.Seen{Error: "a backup has no URL", Since: e.at}
-			r.Sources = append(r.Sources, hold.Source{AlertSource: *s.Alerts, By: s.By, SetAt: e.at, Seen: unknown})
+			unknown := hold.AlertsSeen{Error: "a backup has no URL", Since: e.at}
+			r.Sources = append(r.Sources, hold.AlertSource{AlertSource: *s.Alerts, By: s.By, SetAt: e.at, Seen: unknown})
 		}
 		return nil
 	})

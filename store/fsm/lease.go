@@ -107,7 +107,7 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 func leaseTurn(e entry, c TurnLease) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		free := kind.Dispatched(u) && mayTakeTurn(e, u) && dispatch.FreeTurns(u) > 0
-		if !free || !dispatch.Due(u, *p) || c.Attempt != p.Attempt+1 {
+		if !free || !dispatch.DueForTurn(u, *p) || c.Attempt != p.Attempt+1 {
 			return ErrConflict
 		}
 		if err := mayLease(e, lease.Lease{Run: u}, c.Seen, c.Member); err != nil {

@@ -149,13 +149,13 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < stageLevel(w.Stage) {
 		w.Stage = model.HostInstalling
 	}
-	return fieldlevel.Strip(w, level)
+	return fieldlevel.StripLater(w, level)
 }
 
 // InstanceAt returns an instance without those facts about its cluster that a protocol level lacks. The first
 // such facts have EstateLevel, and older fields stay at any level.
 func InstanceAt(level int, in model.Instance) model.Instance {
-	return fieldlevel.Strip(in, max(level, EstateLevel-1))
+	return fieldlevel.StripLater(in, max(level, EstateLevel-1))
 }
 
 // HasIdentity reports whether an instance uses a field of IdentityLevel.

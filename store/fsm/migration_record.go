@@ -56,7 +56,7 @@ func recordMigration(e entry, u *model.Upgrade, name string, state model.Migrati
 		one.Undo = m.Undo
 	}
 	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
-		return migrated.Set(r, one)
+		return migrated.SetMigration(r, one)
 	})
 }
 
@@ -83,7 +83,7 @@ func recordRequired(e entry, u *model.Upgrade) error {
 		left.Migrations = slices.DeleteFunc(slices.Clone(left.Migrations), func(m model.Migration) bool {
 			return slices.Contains(u.Migrated, m.Name)
 		})
-		return migrated.Require(r, left)
+		return migrated.RequireMigrations(r, left)
 	})
 }
 
@@ -121,6 +121,6 @@ func restoreMigrationRecord(e entry, from model.BackupHeader, version string) er
 		return err
 	}
 	return changeMigrationRecord(e, func(model.MigrationRecord) model.MigrationRecord {
-		return migrated.Restored(backedUp, from, version)
+		return migrated.RestoredMigrations(backedUp, from, version)
 	})
 }

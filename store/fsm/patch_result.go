@@ -46,7 +46,7 @@ func (v *View) keptBack(member string, packages []string) (map[string]string, er
 // keepUpdates is called before a new try replaces the rows of a patch. A host that has failed may have kept some updates,
 // which its next turn does not list again.
 func keepUpdates(u *model.Upgrade) {
-	if !hostrun.Is(u) {
+	if !hostrun.IsPatch(u) {
 		return
 	}
 	all := map[string]model.KeptUpdates{}

@@ -131,7 +131,7 @@ func notePatchAttempt(e entry, c PatchAttempt) error {
 	}
 	if n := c.Notice; n != nil {
 		n.At = e.at
-		if err := e.changeOutbox(nil, func(b *outbox.Box) bool { return b.Add(*n) }); err != nil {
+		if err := e.changeOutbox(nil, func(b *outbox.OutboxRecord) bool { return b.Add(*n) }); err != nil {
 			return err
 		}
 	}

@@ -91,14 +91,14 @@ func dataOps() map[Op]op {
 }
 
 func createProfile(e entry, c ProfileCreate) error {
-	if profiles.In(e.tx).Has([]byte(c.Profile.Name)) {
+	if profiles.ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrExists
 	}
 	return e.storeProfile(c.Profile)
 }
 
 func putProfile(e entry, c ProfilePut) error {
-	if !profiles.In(e.tx).Has([]byte(c.Profile.Name)) {
+	if !profiles.ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrNotFound
 	}
 	return e.storeProfile(c.Profile)
@@ -116,16 +116,16 @@ func changeProfile(e entry, c ProfileChange) error {
 }
 
 func deleteProfile(e entry, c ProfileDelete) error {
-	if !profiles.In(e.tx).Has([]byte(c.Name)) {
+	if !profiles.ProfilesIn(e.tx).Has([]byte(c.Name)) {
 		return ErrNotFound
 	}
-	e.note(bucketProfiles, []byte(c.Name), changes.Delete)
-	return profiles.In(e.tx).Delete([]byte(c.Name))
+	e.note(bucketProfiles, []byte(c.Name), changes.Deleted)
+	return profiles.ProfilesIn(e.tx).Delete([]byte(c.Name))
 }
 
 func setParam(e entry, c ParamSet) error {
 	return changeParam(e, c.Profile, c.Key, func(params map[string]any) error {
-		params[c.Key] = fault.Param(c.Value)
+		params[c.Key] = fault.FaultyParam(c.Value)
 		return nil
 	})
 }
@@ -248,12 +248,12 @@ func value(raw json.RawMessage) (v any, err error) {
 type opened struct {
 	model.Profile
 	keys  []string
-	split *profiles.Params // nil if the whole profile is loaded
+	split *profiles.ProfileParams // nil if the whole profile is loaded
 }
 
 // openProfile loads a profile in order to change the given params.
 func openProfile(tx *bolt.Tx, name string, keys ...string) (*opened, error) {
-	split := profiles.In(tx).Params([]byte(name))
+	split := profiles.ProfilesIn(tx).Params([]byte(name))
 	if split == nil || slices.ContainsFunc(keys, func(key string) bool { return !split.Takes(key) }) {
 		p, err := must[model.Profile](tx, bucketProfiles, []byte(name))
 		p.Fill()
@@ -287,15 +287,15 @@ func (p *opened) keep(e entry) error {
 			return err
 		}
 	}
-	e.note(bucketProfiles, []byte(p.Name), changes.Update)
+	e.note(bucketProfiles, []byte(p.Name), changes.Updated)
 	return nil
 }
 
 // storeProfile stores a whole profile and updates the change feed, like entry.put.
 func (e entry) storeProfile(p model.Profile) error {
-	action := changes.Update
-	if !profiles.In(e.tx).Has([]byte(p.Name)) {
-		action = changes.Create
+	action := changes.Updated
+	if !profiles.ProfilesIn(e.tx).Has([]byte(p.Name)) {
+		action = changes.Created
 	}
 	if err := writeProfile(e.tx, p); err != nil {
 		return err
@@ -314,8 +314,8 @@ func writeProfile(tx *bolt.Tx, p model.Profile) error {
 	if err != nil {
 		return fmt.Errorf("write profile %s: %w", p.Name, err)
 	}
-	table := profiles.In(tx)
-	if len(raw) > profiles.Whole && len(p.Params) > 0 {
+	table := profiles.ProfilesIn(tx)
+	if len(raw) > profiles.WholeProfile && len(p.Params) > 0 {
 		b, err := behaviourIn(tx)
 		if err != nil {
 			return err

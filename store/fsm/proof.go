@@ -12,8 +12,8 @@ const OpHostProof Op = "host.proof"
 
 // HostProof is the body of OpHostProof. It is refused unless the record has the revision of the stored one.
 type HostProof struct {
-	Member string     `json:"member"`
-	Host   proof.Host `json:"host"`
+	Member string      `json:"member"`
+	Host   proof.Proof `json:"host"`
 	// Withhold holds the versions that another tool has taken back on that host.
 	Withhold []model.Withheld `json:"withhold,omitempty"`
 }
@@ -21,8 +21,8 @@ type HostProof struct {
 func proofKey(member string) []byte { return []byte("host-proof/" + member) }
 
 // HostProof returns the record of a member's host, or the zero Host. Backups leave it out.
-func (v *View) HostProof(member string) (proof.Host, error) {
-	h, _, err := get[proof.Host](v.tx, bucketRecords, proofKey(member))
+func (v *View) HostProof(member string) (proof.Proof, error) {
+	h, _, err := get[proof.Proof](v.tx, bucketRecords, proofKey(member))
 	return h, err
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// At protocol level 10 a run proves its versions for its schedule. From ServingLevel on, each host's proof.Host replaces that list,
+// At protocol level 10 a run proves its versions for its schedule. From ServingLevel on, each host's proof.Proof replaces that list,
 // and a first host takes its entries over.
 
 // Proven holds the last version of each package that has passed a bake, by the release and architecture of the hosts.

@@ -34,9 +34,9 @@ var (
 	bucketInvites  = []byte("invites")  // join tokens
 	bucketUsers    = []byte("users")
 	bucketTokens   = []byte("tokens")
-	bucketProfiles = profiles.Bucket   // read by recordIn and eachRecord, written by entry.storeProfile
-	bucketHistory  = []byte("history") // upgrades that ended, newest first
-	bucketRuns     = []byte("runs")    // see runParts
+	bucketProfiles = profiles.ProfileBucket // read by recordIn and eachRecord, written by entry.storeProfile
+	bucketHistory  = []byte("history")      // upgrades that ended, newest first
+	bucketRuns     = []byte("runs")         // see runParts
 	bucketJobs     = []byte("jobs")
 	bucketAudit    = []byte("audit")  // the audit trail, in chains
 	bucketChains   = []byte("chains") // the last line of each chain
@@ -69,7 +69,7 @@ func Buckets() [][]byte {
 // recordIn returns a record's JSON, or nil if it does not exist.
 func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 	if bytes.Equal(bucket, bucketProfiles) {
-		return profiles.In(tx).Get(key)
+		return profiles.ProfilesIn(tx).Get(key)
 	}
 	return tx.Bucket(bucket).Get(key)
 }
@@ -77,7 +77,7 @@ func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 // eachRecord iterates over a bucket in key order.
 func eachRecord(tx *bolt.Tx, bucket []byte, do func(key, raw []byte) error) error {
 	if bytes.Equal(bucket, bucketProfiles) {
-		return profiles.In(tx).Each(nil, func(p profiles.Entry) (bool, error) { return true, do(p.Name, p.Record()) })
+		return profiles.ProfilesIn(tx).Each(nil, func(p profiles.ProfileEntry) (bool, error) { return true, do(p.Name, p.Record()) })
 	}
 	return tx.Bucket(bucket).ForEach(do)
 }
@@ -92,7 +92,7 @@ func get[R any](tx *bolt.Tx, bucket, key []byte) (r R, ok bool, err error) {
 }
 
 func decodeRecord(bucket, key, raw []byte, r any) error {
-	raw, err := fault.Read(bucket, raw)
+	raw, err := fault.FaultyRead(bucket, raw)
 	switch {
 	case err != nil:
 	case !cached(bucket, key, raw):
@@ -141,9 +141,9 @@ func put(tx *bolt.Tx, bucket, key []byte, r any) error {
 // put stores a record and adds it to the change feed. All user-visible records are written through put and
 // drop.
 func (e entry) put(bucket, key []byte, r any) error {
-	action := changes.Update
+	action := changes.Updated
 	if e.tx.Bucket(bucket).Get(key) == nil {
-		action = changes.Create
+		action = changes.Created
 	}
 	if err := put(e.tx, bucket, key, r); err != nil {
 		return err
@@ -154,7 +154,7 @@ func (e entry) put(bucket, key []byte, r any) error {
 
 func (e entry) drop(bucket, key []byte) error {
 	if e.tx.Bucket(bucket).Get(key) != nil {
-		e.note(bucket, key, changes.Delete)
+		e.note(bucket, key, changes.Deleted)
 	}
 	return e.tx.Bucket(bucket).Delete(key)
 }
@@ -251,7 +251,7 @@ func (v *View) Check() error {
 		func() error { return readable[model.Withheld](tx, bucketWithheld) },
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
-		func() error { _, err := listPrefix[received.Host](tx, bucketRecords, receivedKey("")); return err },
+		func() error { _, err := listPrefix[received.Received](tx, bucketRecords, receivedKey("")); return err },
 		func() error { _, err := v.LeftDown(); return err },
 		func() error { _, err := v.AlertServers(); return err },
 		func() error { _, err := listPrefix[[]proof.Approval](tx, bucketRecords, keyRunApprovals); return err },
@@ -259,7 +259,7 @@ func (v *View) Check() error {
 		func() error { _, err := v.MigrationRecord(); return err },
 		func() error { _, err := v.ServiceData(); return err },
 		func() error { _, err := v.settings(); return err },
-		func() error { _, err := listPrefix[proof.Host](tx, bucketRecords, proofKey("")); return err },
+		func() error { _, err := listPrefix[proof.Proof](tx, bucketRecords, proofKey("")); return err },
 		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },
 		func() error { _, err := v.estate(); return err },
 		func() error { _, err := v.Preparations(); return err },
@@ -279,9 +279,9 @@ func (v *View) Check() error {
 
 // readable returns an error unless every record in a bucket can be decoded.
 func readable[R any](tx *bolt.Tx, bucket []byte) error {
-	form := skim.Of[R]()
+	form := skim.FormOf[R]()
 	return eachRecord(tx, bucket, func(k, raw []byte) error {
-		if seen, err := fault.Read(bucket, raw); err == nil && form.Fits(seen) {
+		if seen, err := fault.FaultyRead(bucket, raw); err == nil && form.Fits(seen) {
 			return nil
 		}
 		var r R

@@ -155,7 +155,7 @@ func commitRestore(e entry, c RestoreCommit) error {
 	if err != nil {
 		return err
 	}
-	for _, bucket := range append(backupfile.Kinds(), string(bucketTokens), string(bucketJobs)) {
+	for _, bucket := range append(backupfile.RecordKinds(), string(bucketTokens), string(bucketJobs)) {
 		if !hasBucket(bucket) {
 			continue
 		}

@@ -28,7 +28,7 @@ type RunAmend struct {
 
 func amendRun(e entry, c RunAmend) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !hostrun.Is(u) || u.Runs != c.Run || u.Status() != "working" || !sameJSON(u.Options, c.Before) {
+		if !hostrun.IsPatch(u) || u.Runs != c.Run || u.Status() != "working" || !sameJSON(u.Options, c.Before) {
 			return ErrConflict
 		}
 		if c.Stop {

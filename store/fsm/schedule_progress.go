@@ -35,7 +35,7 @@ type Opening struct {
 	CaughtUp bool   `json:"caught-up,omitempty"`
 	NoSearch bool   `json:"no-search,omitempty"` // a search has failed for another reason than its updates
 
-	KeptBack withheld.KeptBack `json:"kept-back,omitempty"`
+	KeptBack withheld.MissedTries `json:"kept-back,omitempty"`
 }
 
 // SearchLimit is the number of failures after which an opening has no further search. After one more it has no further run.
@@ -96,7 +96,7 @@ func noteKeptBack(e entry, search *model.Upgrade, suspects []model.Withheld) err
 	return changeProgressOf(e, search, func(p *ScheduleProgress) {
 		for _, w := range suspects {
 			if p.Opening.KeptBack == nil {
-				p.Opening.KeptBack = withheld.KeptBack{}
+				p.Opening.KeptBack = withheld.MissedTries{}
 			}
 			p.Opening.KeptBack[w.String()]++
 		}

@@ -165,7 +165,7 @@ func noteServiceBackup(e entry, c ServiceBackup) error {
 
 func restartService(e entry, c ServiceRestart) error {
 	u := c.Upgrade
-	if kind.Of(&u) != &servicerestart.Kind || u.Phase != model.PhaseStaged {
+	if kind.Of(&u) != &servicerestart.ServiceRestart || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
 	if _, err := mayAddRun(e, &u, c.Beside); err != nil {

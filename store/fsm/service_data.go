@@ -75,7 +75,7 @@ func settleOwed(e entry, a model.Attempt) error {
 		if o.Service != a.Service || o.Name != a.Name {
 			return false
 		}
-		return o.Cluster == a.Cluster || !dataplan.Exists(o.Service, o.Cluster, estate.Members)
+		return o.Cluster == a.Cluster || !dataplan.HasCluster(o.Service, o.Cluster, estate.Members)
 	})
 }
 
@@ -90,7 +90,7 @@ func forgetDropped(e entry, u *model.Upgrade) error {
 	if err != nil {
 		return err
 	}
-	dropped := dataplan.Dropped(u, estate.Members, d.Owed)
+	dropped := dataplan.DroppedMigrations(u, estate.Members, d.Owed)
 	return dropOwed(e, func(o model.OwedMigration) bool { return slices.Contains(dropped, o) })
 }
 

@@ -196,7 +196,7 @@ func (c *commands) events() string { return fmt.Sprint(c.last()) }
 // mismatch.
 func (c *commands) missed(before map[string]string) string {
 	c.t.Helper()
-	now, noted := c.records(), map[string]changes.Action{}
+	now, noted := c.records(), map[string]changes.ChangeAction{}
 	for _, one := range c.last() {
 		if noted[one.Key] != "" {
 			return one.Key + " is in two events"
@@ -205,14 +205,14 @@ func (c *commands) missed(before map[string]string) string {
 	}
 	for _, name := range []string{"a", "aa", "b", "none"} {
 		was, is := before[name], now[name]
-		want := changes.Update
+		want := changes.Updated
 		switch {
 		case was == is: // it may have been rewritten unchanged
 			continue
 		case was == "":
-			want = changes.Create
+			want = changes.Created
 		case is == "":
-			want = changes.Delete
+			want = changes.Deleted
 		}
 		if noted[name] != want {
 			return fmt.Sprintf("the event of %s is %q, want %q", name, noted[name], want)
@@ -246,7 +246,7 @@ func TestDigest_CoversSplitParams(t *testing.T) {
 	c := atLevel(t, Level)
 	c.must(OpProfileCreate, ProfileCreate{Profile: large("p", 100)})
 	err := c.db.Update(func(tx *bolt.Tx) error {
-		params := profiles.In(tx).Params([]byte("p"))
+		params := profiles.ProfilesIn(tx).Params([]byte("p"))
 		digests := map[string]bool{}
 		for _, value := range []string{"1", "2", "11", "1"} {
 			if err := params.Put("param/00050", value); err != nil {

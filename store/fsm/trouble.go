@@ -42,7 +42,7 @@ func putTroubles(e entry, c TroublesPut) error {
 	if t.Revision != c.After {
 		return ErrConflict
 	}
-	err = e.changeOutbox(nil, func(b *outbox.Box) (changed bool) {
+	err = e.changeOutbox(nil, func(b *outbox.OutboxRecord) (changed bool) {
 		for _, n := range c.Notices {
 			n.At = e.at
 			changed = b.Add(n) || changed

@@ -128,9 +128,9 @@ func (v *View) Token(hash string) (model.Token, error) {
 // left.
 func (v *View) ProfilesAfter(after string, limit, size int) (page []ProfileJSON, more bool, err error) {
 	page = []ProfileJSON{}
-	r := profileReader{form: skim.Of[model.Profile](), written: skim.WrittenAs[model.Profile](map[string]string{
+	r := profileReader{form: skim.FormOf[model.Profile](), written: skim.WrittenAs[model.Profile](map[string]string{
 		"Validated": "true", "Available": "true", "Partial": "false", "Errors": "[", "Meta": "{", "Params": "{", "Profiles": "["})}
-	err = profiles.In(v.tx).Each([]byte(after), func(e profiles.Entry) (bool, error) {
+	err = profiles.ProfilesIn(v.tx).Each([]byte(after), func(e profiles.ProfileEntry) (bool, error) {
 		if more = len(page) < limit && size <= 0; more || len(page) == limit {
 			return false, nil
 		}
@@ -156,7 +156,7 @@ type profileReader struct {
 }
 
 func (r profileReader) read(name, raw []byte) (ProfileJSON, error) {
-	seen, err := fault.Read(bucketProfiles, raw)
+	seen, err := fault.FaultyRead(bucketProfiles, raw)
 	if err == nil && r.form.Fits(seen) && r.written.Is(seen) {
 		return ProfileJSON{Name: string(name), JSON: bytes.Clone(seen)}, nil
 	}
@@ -187,10 +187,10 @@ func (v *View) Stored(name string) Stored { return Stored{tx: v.tx, name: []byte
 // Params returns params as JSON by key, including at least the requested ones that exist. It
 // returns ErrNotFound if there is no such profile.
 func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
-	if !profiles.In(s.tx).Has(s.name) {
+	if !profiles.ProfilesIn(s.tx).Has(s.name) {
 		return nil, ErrNotFound
 	}
-	split := profiles.In(s.tx).Params(s.name)
+	split := profiles.ProfilesIn(s.tx).Params(s.name)
 	if split == nil {
 		var whole struct{ Params map[string]json.RawMessage }
 		err := glimpse(s.tx, bucketProfiles, s.name, &whole)
@@ -206,7 +206,7 @@ func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
 }
 
 // Size returns the stored size in bytes, or 0 if there is no such profile.
-func (s Stored) Size() int { return profiles.In(s.tx).Size(s.name) }
+func (s Stored) Size() int { return profiles.ProfilesIn(s.tx).Size(s.name) }
 
 // Digest returns the digest of the stored profile, for ProfileChange.Was. For a missing profile it is the
 // digest of empty input.
@@ -215,7 +215,7 @@ func (s Stored) Digest() string { return EntryDigest(recordIn(s.tx, bucketProfil
 // ProfileSizes yields the name and stored size of each profile, starting after the given name.
 func (v *View) ProfileSizes(after string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
-		_ = profiles.In(v.tx).Each([]byte(after), func(p profiles.Entry) (bool, error) { // the callback never fails
+		_ = profiles.ProfilesIn(v.tx).Each([]byte(after), func(p profiles.ProfileEntry) (bool, error) { // the callback never fails
 			return yield(string(p.Name), p.Size()), nil
 		})
 	}

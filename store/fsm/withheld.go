@@ -46,7 +46,7 @@ func (v *View) Withheld() ([]model.Withheld, error) {
 
 // withhold adds or replaces an operator's entry. It returns ErrInvalid if a list would exceed withheld.Limit.
 func withhold(e entry, c model.Withheld) error {
-	if withheld.Check(c.PackageVersion) != nil || len(c.Reason) > withheld.ReasonLimit || c.Run != "" {
+	if withheld.CheckWithheld(c.PackageVersion) != nil || len(c.Reason) > withheld.ReasonLimit || c.Run != "" {
 		return ErrInvalid
 	}
 	all, err := NewView(e.tx).Withheld()
@@ -170,7 +170,7 @@ func allow(e entry, c Allow) error {
 			return w.String() != c.String() || !w.ByHand() || w.Blamed
 		}
 		named := w.Package == c.Package || w.Source != "" && w.Source == c.Source
-		return !named || !withheld.Covers(c.PackageVersion, w.Version)
+		return !named || !withheld.VersionCovers(c.PackageVersion, w.Version)
 	})
 	if len(all) == 0 {
 		return ErrNotFound

@@ -147,13 +147,13 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	if err := l.ensureHome(home); err != nil {
 		return err
 	}
-	added := make([]wal.Entry, len(logs))
+	added := make([]wal.WALEntry, len(logs))
 	stubForm := byte(formStub)
 	if l.crc.Load() {
 		stubForm = formCRC
 	}
 	for i, log := range logs {
-		added[i] = wal.Entry{Index: log.Index, Data: encodeEntry(log, stubForm)}
+		added[i] = wal.WALEntry{Index: log.Index, Data: encodeEntry(log, stubForm)}
 	}
 	return l.at.entries.Append(added)
 }

@@ -22,11 +22,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Purpose is the URI that marks a certificate as being only for signing receipts.
-const Purpose = "theseus:receipt"
+// ReceiptPurpose is the URI that marks a certificate as being only for signing receipts.
+const ReceiptPurpose = "theseus:receipt"
 
-// Sign signs a receipt. chain starts with the certificate of key.
-func Sign(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) (s model.SignedReceipt, err error) {
+// SignReceipt signs a receipt. chain starts with the certificate of key.
+func SignReceipt(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) (s model.SignedReceipt, err error) {
 	var certificates []string
 	for _, c := range chain {
 		certificates = append(certificates, base64.StdEncoding.EncodeToString(c.Raw))
@@ -54,14 +54,14 @@ func Sign(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) (s mode
 	return s, json.Unmarshal([]byte(signed.FullSerialize()), &s)
 }
 
-// Digest returns the hash of a receipt, which the next receipt records.
-func Digest(s model.SignedReceipt) string {
+// ReceiptDigest returns the hash of a receipt, which the next receipt records.
+func ReceiptDigest(s model.SignedReceipt) string {
 	sum := sha256.Sum256([]byte(s.Protected + "." + s.Payload + "." + s.Signature))
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// Read parses a receipt without verifying its signature.
-func Read(raw []byte) (s model.SignedReceipt, err error) {
+// ReadReceipt parses a receipt without verifying its signature.
+func ReadReceipt(raw []byte) (s model.SignedReceipt, err error) {
 	if err := strictjson.Decode(raw, &s); err != nil {
 		return s, fmt.Errorf("this is not a receipt: %w", err)
 	}
@@ -91,8 +91,8 @@ func (e *UnknownCAError) Error() string {
 	return "the receipt is not certified by any of these CAs, or was changed: " + e.Reason
 }
 
-// Verify checks a receipt's signature against the CA certificates (PEM) in cas, and returns its content.
-func Verify(s model.SignedReceipt, cas []byte) (r model.Receipt, err error) {
+// VerifyReceipt checks a receipt's signature against the CA certificates (PEM) in cas, and returns its content.
+func VerifyReceipt(s model.SignedReceipt, cas []byte) (r model.Receipt, err error) {
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(cas) {
 		return r, errors.New("there is no CA certificate (PEM) to verify the receipt with")
@@ -135,7 +135,7 @@ func signerOf(h jose.Header, roots *x509.CertPool, at time.Time) (crypto.PublicK
 	}
 	leaf := chains[0][0]
 	for _, u := range leaf.URIs {
-		if u.String() == Purpose {
+		if u.String() == ReceiptPurpose {
 			return leaf.PublicKey, nil
 		}
 	}
@@ -148,9 +148,9 @@ type link struct {
 	digest  string
 }
 
-// Chain returns an error unless each receipt records the digest of its predecessor, where both are in all. It
+// CheckReceiptChain returns an error unless each receipt records the digest of its predecessor, where both are in all. It
 // returns the number of pairs that it verified. all is keyed by digest.
-func Chain(all map[string]model.Receipt) (linked int, err error) {
+func CheckReceiptChain(all map[string]model.Receipt) (linked int, err error) {
 	var links []link
 	for digest, r := range all {
 		links = append(links, link{r, digest})

@@ -67,7 +67,7 @@ func (a authority) issue(c *x509.Certificate) (*x509.Certificate, *ecdsa.Private
 func (a authority) sign(r model.Receipt, purpose string) model.SignedReceipt {
 	a.t.Helper()
 	cert, key := a.issue(&x509.Certificate{NotAfter: signed.AddDate(0, 3, 0), URIs: []*url.URL{{Scheme: "theseus", Opaque: purpose}}})
-	s, err := Sign(r, crypto.Signer(key), []*x509.Certificate{cert})
+	s, err := SignReceipt(r, crypto.Signer(key), []*x509.Certificate{cert})
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -81,11 +81,11 @@ func receipt(number int, previous string) model.Receipt {
 
 func read(t *testing.T, raw []byte, a authority) (r model.Receipt, err error) {
 	t.Helper()
-	s, err := Read(raw)
+	s, err := ReadReceipt(raw)
 	if err != nil {
 		return r, err
 	}
-	return Verify(s, a.pem())
+	return VerifyReceipt(s, a.pem())
 }
 
 func TestVerify_NeedsOnlyCACertificate(t *testing.T) {
@@ -102,7 +102,7 @@ func TestVerify_NeedsOnlyCACertificate(t *testing.T) {
 	if _, err := read(t, raw, newAuthority(t)); !errors.As(err, new(*UnknownCAError)) {
 		t.Errorf("with the CA of another cluster: %v", err)
 	}
-	if _, err := Verify(a.sign(want, "member:n1"), a.pem()); err == nil || !strings.Contains(err.Error(), "not for receipts") {
+	if _, err := VerifyReceipt(a.sign(want, "member:n1"), a.pem()); err == nil || !strings.Contains(err.Error(), "not for receipts") {
 		t.Errorf("signed with a key for something else: %v", err)
 	}
 }
@@ -127,18 +127,18 @@ func TestVerify_DetectsFlippedBits(t *testing.T) {
 func TestChain_ReplacedReceipt(t *testing.T) {
 	a := newAuthority(t)
 	first := a.sign(receipt(1, ""), "receipt")
-	second, fourth := receipt(2, Digest(first)), receipt(4, "sha256:of the third")
-	all := map[string]model.Receipt{Digest(first): receipt(1, ""), "b": second, "d": fourth}
-	if linked, err := Chain(all); linked != 1 || err != nil {
+	second, fourth := receipt(2, ReceiptDigest(first)), receipt(4, "sha256:of the third")
+	all := map[string]model.Receipt{ReceiptDigest(first): receipt(1, ""), "b": second, "d": fourth}
+	if linked, err := CheckReceiptChain(all); linked != 1 || err != nil {
 		t.Errorf("%d are linked: %v", linked, err)
 	}
 	other := a.sign(receipt(1, ""), "receipt") // same content, different signature
-	if _, err := Chain(map[string]model.Receipt{Digest(other): receipt(1, ""), "b": second}); err == nil || !strings.Contains(err.Error(), "replaced") {
+	if _, err := CheckReceiptChain(map[string]model.Receipt{ReceiptDigest(other): receipt(1, ""), "b": second}); err == nil || !strings.Contains(err.Error(), "replaced") {
 		t.Errorf("replaced receipt: %v", err)
 	}
 	foreign := second
 	foreign.Cluster = "another"
-	if _, err := Chain(map[string]model.Receipt{"a": receipt(1, ""), "b": foreign}); err == nil {
+	if _, err := CheckReceiptChain(map[string]model.Receipt{"a": receipt(1, ""), "b": foreign}); err == nil {
 		t.Error("receipts of two clusters are accepted as a chain")
 	}
 }
@@ -151,7 +151,7 @@ func TestSign_KeepsLaterFieldsOutOfPayload(t *testing.T) {
 	if err != nil || !strings.Contains(string(payload), `"host":{"packages":[{"name":"kv","to":""}],"before"`) {
 		t.Errorf("the payload is %s: %v", payload, err)
 	}
-	got, err := Verify(s, a.pem())
+	got, err := VerifyReceipt(s, a.pem())
 	if diff := cmp.Diff(want, got); diff != "" || got.Members[0].Host.Stale == nil {
 		t.Error(diff, err)
 	}

@@ -31,20 +31,20 @@ func shown(tx *bolt.Tx) map[object]string {
 }
 
 // difference returns the changes that the feed must report between two states.
-func difference(was, is map[object]string) map[object]changes.Action {
-	all := map[object]changes.Action{}
+func difference(was, is map[object]string) map[object]changes.ChangeAction {
+	all := map[object]changes.ChangeAction{}
 	for one, value := range is {
 		before, there := was[one]
 		switch {
 		case !there:
-			all[one] = changes.Create
+			all[one] = changes.Created
 		case before != value:
-			all[one] = changes.Update
+			all[one] = changes.Updated
 		}
 	}
 	for one := range was {
 		if _, there := is[one]; !there {
-			all[one] = changes.Delete
+			all[one] = changes.Deleted
 		}
 	}
 	return all

@@ -368,8 +368,8 @@ func scenarioMembers(int) []fsm.Command {
 
 // scenarioNotices has one notification delivered at the second attempt, and one abandoned.
 func scenarioNotices(int) []fsm.Command {
-	attempt := func(number int) outbox.Attempt {
-		return outbox.Attempt{ID: "a", To: "sample", Number: number, Member: "n1"}
+	attempt := func(number int) outbox.SendAttempt {
+		return outbox.SendAttempt{ID: "a", To: "sample", Number: number, Member: "n1"}
 	}
 	notice := func(id string) fsm.Command {
 		return fsm.New(fsm.OpNoticePut, fsm.NoticePut{Notice: model.Notice{ID: id, Type: model.NoticeFailed, Text: "sample"}})
@@ -377,8 +377,8 @@ func scenarioNotices(int) []fsm.Command {
 	return []fsm.Command{
 		fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "sample", URL: "https://192.0.2.1/"}}),
 		notice("a"), notice("b"),
-		fsm.New(fsm.OpNoticeClaim, attempt(1)), fsm.New(fsm.OpNoticeEnd, fsm.NoticeEnd{Attempt: attempt(1), Error: "sample"}),
-		fsm.New(fsm.OpNoticeClaim, attempt(2)), fsm.New(fsm.OpNoticeEnd, fsm.NoticeEnd{Attempt: attempt(2)}),
+		fsm.New(fsm.OpNoticeClaim, attempt(1)), fsm.New(fsm.OpNoticeEnd, fsm.NoticeEnd{SendAttempt: attempt(1), Error: "sample"}),
+		fsm.New(fsm.OpNoticeClaim, attempt(2)), fsm.New(fsm.OpNoticeEnd, fsm.NoticeEnd{SendAttempt: attempt(2)}),
 		fsm.New(fsm.OpReceiverDelete, fsm.ReceiverDelete{Name: "sample"}),
 	}
 }

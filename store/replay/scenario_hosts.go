@@ -106,22 +106,22 @@ func scenarioBlame(level int) []fsm.Command {
 }
 
 // scenarioProof plays a host's record, a change of a run's window, an approval, a blackout and a source of alerts.
-func scenarioProof(level int, patch model.Upgrade) []fsm.Command {
+func scenarioProof(level int, run model.Upgrade) []fsm.Command {
 	if level < fsm.ServingLevel {
 		return nil
 	}
-	moved := patch.Options
+	moved := run.Options
 	moved.Window = "03:00-05:00"
 	return []fsm.Command{
-		fsm.New(fsm.OpHostProof, fsm.HostProof{Member: "n1", Host: proof.Host{Packages: map[string]proof.Package{"drill": {Version: "2"}}}}),
-		fsm.New(fsm.OpRunAmend, fsm.RunAmend{ID: patch.ID, Run: 1, Before: patch.Options, Options: moved, Note: "moved"}),
+		fsm.New(fsm.OpHostProof, fsm.HostProof{Member: "n1", Host: proof.Proof{Packages: map[string]proof.Package{"drill": {Version: "2"}}}}),
+		fsm.New(fsm.OpRunAmend, fsm.RunAmend{ID: run.ID, Run: 1, Before: run.Options, Options: moved, Note: "moved"}),
 		fsm.New(fsm.OpRunApprove, fsm.RunApprove{Note: "approved",
-			Approval: proof.Approval{UpdateApproval: model.UpdateApproval{Run: patch.ID}, Versions: []string{"drill=2"}}}),
+			Approval: proof.Approval{UpdateApproval: model.UpdateApproval{Run: run.ID}, Versions: []string{"drill=2"}}}),
 		fsm.New(fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: hold.Blackout{Blackout: model.Blackout{Name: "drill"}}}),
 		fsm.New(fsm.OpBlackoutDelete, fsm.HoldRef{Name: "drill"}),
-		fsm.New(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.Source{AlertSource: model.AlertSource{Name: "drill"}},
+		fsm.New(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.AlertSource{AlertSource: model.AlertSource{Name: "drill"}},
 			Server: model.AlertServer{URL: "http://drill.invalid"}}),
-		fsm.New(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "drill", Seen: hold.Seen{Error: "drill"}}),
+		fsm.New(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "drill", Seen: hold.AlertsSeen{Error: "drill"}}),
 		fsm.New(fsm.OpAlertsDelete, fsm.HoldRef{Name: "drill"}),
 	}
 }

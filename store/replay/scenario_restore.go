@@ -26,7 +26,7 @@ func scenarioRestore(int) []fsm.Command {
 		fsm.New(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: dropped, By: "admin"}),
 		fsm.New(fsm.OpRestorePut, fsm.RestorePut{ID: dropped, Records: records[1:]}),
 		fsm.New(fsm.OpRestoreDrop, fsm.RestoreRef{ID: dropped}),
-		fsm.New(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: id, By: "admin", Backup: model.BackupHeader{Format: backupfile.Format, Version: scenarioOld}}),
+		fsm.New(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: id, By: "admin", Backup: model.BackupHeader{Format: backupfile.BackupFormat, Version: scenarioOld}}),
 		fsm.New(fsm.OpRestorePut, fsm.RestorePut{ID: id, Records: records[:1]}),
 		fsm.New(fsm.OpRestorePut, fsm.RestorePut{ID: id, Have: 1, Records: records[1:]}),
 		fsm.New(fsm.OpRestoreCommit, fsm.RestoreCommit{ID: id, Records: len(records), Digest: hex.EncodeToString(sum.Sum(nil)), Cluster: "restored"}),

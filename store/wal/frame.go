@@ -22,16 +22,16 @@ const (
 )
 
 var (
-	mark       = []byte{'w', 'a', 'l', 0xff}
-	padding    = bytes.Repeat([]byte{0xff}, alignment)
-	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+	mark          = []byte{'w', 'a', 'l', 0xff}
+	padding       = bytes.Repeat([]byte{0xff}, alignment)
+	walCastagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
 type salt [8]byte
 
-func sum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
+func sum(data []byte) uint32 { return crc32.Checksum(data, walCastagnoli) }
 
-func (s salt) sum(data []byte) uint32 { return crc32.Update(sum(s[:]), castagnoli, data) }
+func (s salt) sum(data []byte) uint32 { return crc32.Update(sum(s[:]), walCastagnoli, data) }
 
 func frameSize(payload int) int {
 	return (headSize + payload + 1 + alignment - 1) / alignment * alignment

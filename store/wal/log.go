@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Log is a write-ahead log. It allows one writer at a time, and concurrent readers.
-type Log struct {
+// WAL is a write-ahead log. It allows one writer at a time, and concurrent readers.
+type WAL struct {
 	dir string
 	// mustRotate is set if the last write failed or was torn by a crash, so that nothing is appended after
 	// that write. Only the writer uses the field.
@@ -24,8 +24,8 @@ type Log struct {
 	first, last uint64 // 0 if the log is empty
 }
 
-// Entry is a numbered log entry.
-type Entry struct {
+// WALEntry is a numbered log entry.
+type WALEntry struct {
 	Index uint64
 	Data  []byte
 }
@@ -46,22 +46,22 @@ const (
 	entryHead = 8 + 4
 )
 
-// Home returns the log's home: the name that was passed to Create or Begin.
-func (l *Log) Home() (string, error) {
+// Home returns the log's home: the name that was passed to CreateWAL or Begin.
+func (l *WAL) Home() (string, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.tail().begin.Home, nil
 }
 
 // Ends returns the lowest and highest index, or zeros if the log is empty.
-func (l *Log) Ends() (first, last uint64) {
+func (l *WAL) Ends() (first, last uint64) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.first, l.last
 }
 
 // Get returns an entry's data, or nil if it does not exist.
-func (l *Log) Get(index uint64) ([]byte, error) {
+func (l *WAL) Get(index uint64) ([]byte, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	p, ok := l.places[index]
@@ -84,7 +84,7 @@ func (p place) check(index uint64, data []byte) error {
 
 // All calls each for every entry in order. It reads whole segments. each must not retain the data or call the
 // log.
-func (l *Log) All(each func(Entry) error) error {
+func (l *WAL) All(each func(WALEntry) error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	var read *segment
@@ -101,7 +101,7 @@ func (l *Log) All(each func(Entry) error) error {
 		if err := p.check(i, data); err != nil {
 			return err
 		}
-		if err := each(Entry{Index: i, Data: data}); err != nil {
+		if err := each(WALEntry{Index: i, Data: data}); err != nil {
 			return err
 		}
 	}
@@ -109,7 +109,7 @@ func (l *Log) All(each func(Entry) error) error {
 }
 
 // Append adds entries durably and atomically. An entry replaces an existing one with the same index.
-func (l *Log) Append(entries []Entry) error {
+func (l *WAL) Append(entries []WALEntry) error {
 	size := 1
 	next := l.last + 1
 	for i, e := range entries {
@@ -131,7 +131,7 @@ func (l *Log) Append(entries []Entry) error {
 }
 
 // Cut removes the entries in [from, to]. The range must include one end of the log.
-func (l *Log) Cut(from, to uint64) error {
+func (l *WAL) Cut(from, to uint64) error {
 	from, to = max(from, l.first), min(to, l.last)
 	if from > to || l.last == 0 {
 		return nil
@@ -148,7 +148,7 @@ func (l *Log) Cut(from, to uint64) error {
 }
 
 // Begin empties the log, and sets the name that Home returns.
-func (l *Log) Begin(home string) error {
+func (l *WAL) Begin(home string) error {
 	if err := l.rotate(segmentHeader{Home: home}); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (l *Log) Begin(home string) error {
 }
 
 // Close closes the files. It is idempotent.
-func (l *Log) Close() error {
+func (l *WAL) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var errs []error
@@ -174,10 +174,10 @@ func (l *Log) Close() error {
 	return errors.Join(errs...)
 }
 
-func (l *Log) tail() *segment { return l.segments[len(l.segments)-1] }
+func (l *WAL) tail() *segment { return l.segments[len(l.segments)-1] }
 
 // write appends a frame durably and applies it to the index. b starts with space for the frame header.
-func (l *Log) write(b []byte) error {
+func (l *WAL) write(b []byte) error {
 	if s := l.tail(); l.mustRotate || s.size >= segmentSize {
 		if err := l.rotate(segmentHeader{Home: s.begin.Home, Before: s.size}); err != nil {
 			return err
@@ -199,7 +199,7 @@ func (l *Log) write(b []byte) error {
 
 // rotate starts a new segment. After a failure the file may exist anyway, so the next write rotates again and
 // replaces it.
-func (l *Log) rotate(begin segmentHeader) error {
+func (l *WAL) rotate(begin segmentHeader) error {
 	l.mustRotate = true
 	next, err := createSegment(l.dir, l.tail().number+1, begin)
 	if err != nil {
@@ -213,7 +213,7 @@ func (l *Log) rotate(begin segmentHeader) error {
 
 // trim removes the oldest segments, stopping at the first one that has a live entry. Each removal is synced
 // before the next, because a gap between segments counts as damage.
-func (l *Log) trim() error {
+func (l *WAL) trim() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.segments) > 1 && l.segments[0].live == 0 {

@@ -10,25 +10,25 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Create creates an empty log in an existing, empty directory.
-func Create(dir, home string) (*Log, error) {
+// CreateWAL creates an empty log in an existing, empty directory.
+func CreateWAL(dir, home string) (*WAL, error) {
 	s, err := createSegment(dir, 1, segmentHeader{Home: home})
 	if err != nil {
 		return nil, err
 	}
-	return &Log{dir: dir, segments: []*segment{s}, places: map[uint64]place{}}, nil
+	return &WAL{dir: dir, segments: []*segment{s}, places: map[uint64]place{}}, nil
 }
 
-// Open opens the log in dir. It returns a *boltfile.DamagedError if the log is corrupt.
-func Open(dir string) (l *Log, err error) {
-	l = &Log{dir: dir, places: map[uint64]place{}}
+// OpenWAL opens the log in dir. It returns a *boltfile.DamagedError if the log is corrupt.
+func OpenWAL(dir string) (l *WAL, err error) {
+	l = &WAL{dir: dir, places: map[uint64]place{}}
 	if err := l.open(); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
 }
 
-func (l *Log) open() error {
+func (l *WAL) open() error {
 	numbers, err := segmentNumbers(l.dir)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func segmentNumbers(dir string) (numbers []int, err error) {
 }
 
 // read indexes the entries of all segments.
-func (l *Log) read() error {
+func (l *WAL) read() error {
 	for i, s := range l.segments {
 		limit := int64(0)
 		if i < len(l.segments)-1 {
@@ -106,9 +106,9 @@ func (l *Log) read() error {
 
 var errFrame = errors.New("unknown or malformed record")
 
-// applyFrame updates the index from a frame in s, given the payload and its offset. During Open, a frame that
+// applyFrame updates the index from a frame in s, given the payload and its offset. During OpenWAL, a frame that
 // cuts the log may refer to missing entries, whose segments were already deleted.
-func (l *Log) applyFrame(s *segment, payload []byte, at int64) error {
+func (l *WAL) applyFrame(s *segment, payload []byte, at int64) error {
 	if len(payload) == 17 && payload[0] == kindCut {
 		l.forget(binary.BigEndian.Uint64(payload[1:]), binary.BigEndian.Uint64(payload[9:]))
 		return nil
@@ -131,7 +131,7 @@ func (l *Log) applyFrame(s *segment, payload []byte, at int64) error {
 	return nil
 }
 
-func (l *Log) place(index uint64, p place) {
+func (l *WAL) place(index uint64, p place) {
 	if old, ok := l.places[index]; ok {
 		old.in.live--
 	}
@@ -142,7 +142,7 @@ func (l *Log) place(index uint64, p place) {
 	}
 }
 
-func (l *Log) forget(from, to uint64) {
+func (l *WAL) forget(from, to uint64) {
 	for i := from; i <= to; i++ {
 		if p, ok := l.places[i]; ok {
 			p.in.live--

@@ -14,29 +14,29 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Cluster is the cluster access that a Judge needs.
-type Cluster interface {
+// AbsenceCluster is the cluster access that a StopJudge needs.
+type AbsenceCluster interface {
 	peer.Caller
 	Voters() []string
 }
 
-// Judge decides whether members are safe to stop, from this member's view. It is safe for concurrent use.
-type Judge struct {
+// StopJudge decides whether members are safe to stop, from this member's view. It is safe for concurrent use.
+type StopJudge struct {
 	Records ledger.Records
-	Cluster Cluster
+	Cluster AbsenceCluster
 	// Services is nil if no host has services.
-	Services Services
+	Services AbsenceServices
 }
 
-// Services are the adopted services of the members' hosts.
-type Services interface {
+// AbsenceServices are the adopted services of the members' hosts.
+type AbsenceServices interface {
 	// Spared returns the reasons, if any, why stopping the member's host now would harm a service.
 	Spared(ctx context.Context, p ledger.Picture, m model.Member) []string
 }
 
 // MayStop returns the state that the cluster would have without a member, given by ID or name. It returns a
 // Conflict problem with a reason and remedy if the others would lose quorum or the member is being upgraded.
-func (j *Judge) MayStop(ctx context.Context, name string) (model.Absence, error) {
+func (j *StopJudge) MayStop(ctx context.Context, name string) (model.Absence, error) {
 	p, err := ledger.Ledger{Records: j.Records}.Look()
 	if err != nil {
 		return model.Absence{}, err
@@ -44,7 +44,7 @@ func (j *Judge) MayStop(ctx context.Context, name string) (model.Absence, error)
 	return j.judge(ctx, p, name)
 }
 
-func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model.Absence, error) {
+func (j *StopJudge) judge(ctx context.Context, p ledger.Picture, name string) (model.Absence, error) {
 	m, known := find(p.Members, name)
 	if !known {
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
@@ -90,7 +90,7 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 }
 
 // CheckQuorum returns an error unless the other voters can write without the member with that ID.
-func (j *Judge) CheckQuorum(ctx context.Context, p ledger.Picture, id string) error {
+func (j *StopJudge) CheckQuorum(ctx context.Context, p ledger.Picture, id string) error {
 	_, err := j.checkQuorumWithout(ctx, p, p.Members[id], "")
 	return err
 }
@@ -115,7 +115,7 @@ func turnHolder(p ledger.Picture) string {
 // checkQuorumWithout returns an error unless enough of the other voters are healthy and replicate the
 // leader's log. away is the ID of the member that has the upgrade turn; that member always counts as
 // missing.
-func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
+func (j *StopJudge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
 	voters := j.Cluster.Voters()
 	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == m.ID || id == away })
 	var lacking rollout.Lacking
@@ -145,17 +145,17 @@ func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m mode
 	if slices.Contains(voters, away) {
 		lacking.Add(p.Members[away].Name, true)
 	}
-	return left, refusal(m, lacking, lacking.Missing(len(voters), m.Name))
+	return left, absenceRefusal(m, lacking, lacking.Missing(len(voters), m.Name))
 }
 
 // lagging returns the members in ids that do not append a new entry from the leader. A leader of an earlier
 // release cannot report this, and then only the members' health reports are used.
-func (j *Judge) lagging(ctx context.Context, ids []string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*replication.Limit)
+func (j *StopJudge) lagging(ctx context.Context, ids []string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*replication.ReplicationLimit)
 	defer cancel()
 	for _, id := range ids { // any member of this release forwards the request to the leader
-		var a replication.Answer
-		err := j.Cluster.Call(ctx, id, replication.Path, replication.Question{Members: ids}, &a)
+		var a replication.ReplicationAnswer
+		err := j.Cluster.Call(ctx, id, replication.ReplicationPath, replication.ReplicationQuestion{Members: ids}, &a)
 		if model.KindOf(err) != model.NotFound {
 			return a.Lagging, err
 		}
@@ -163,7 +163,7 @@ func (j *Judge) lagging(ctx context.Context, ids []string) ([]string, error) {
 	return nil, nil
 }
 
-func refusal(m model.Member, lacking rollout.Lacking, short string) error {
+func absenceRefusal(m model.Member, lacking rollout.Lacking, short string) error {
 	help := lacking.Help()
 	if help == "" {
 		help = "nothing can be written meanwhile; a cluster of three or more tolerates one absent member"

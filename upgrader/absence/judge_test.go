@@ -26,7 +26,7 @@ func (m members) Voters() (ids []string) {
 
 func (m members) Call(_ context.Context, member, _ string, _, _ any) error { return m[member] }
 
-func pictureOf(m members) ledger.Picture {
+func absencePictureOf(m members) ledger.Picture {
 	p := ledger.Picture{Members: map[string]model.Member{"o": {ID: "o", Name: "observer"}}}
 	for id := range m {
 		p.Members[id] = model.Member{ID: id, Name: "n" + id}
@@ -61,9 +61,9 @@ func TestMayStop_Quorum(t *testing.T) {
 		{"the turn of an observer", members{"1": nil, "2": nil, "3": nil}, turn("o"), "n1", 2, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := pictureOf(c.cluster)
+			p := absencePictureOf(c.cluster)
 			p.Upgrade = c.up
-			got, err := (&Judge{Cluster: c.cluster}).judge(t.Context(), p, c.stop)
+			got, err := (&StopJudge{Cluster: c.cluster}).judge(t.Context(), p, c.stop)
 			if c.why != "" {
 				if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why) {
 					t.Errorf("got %+v, %v", got, err)
@@ -79,9 +79,9 @@ func TestMayStop_Quorum(t *testing.T) {
 
 func TestMayStop_NotesRunningJob(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil}
-	p := pictureOf(cluster)
+	p := absencePictureOf(cluster)
 	p.Job = &model.Job{ID: "J7", State: model.JobRunning, Runner: "2"}
-	j := &Judge{Cluster: cluster}
+	j := &StopJudge{Cluster: cluster}
 	if _, err := j.judge(t.Context(), p, "n9"); model.KindOf(err) != model.NotFound {
 		t.Errorf("got %v", err)
 	}
@@ -97,7 +97,7 @@ func TestMayStop_NotesRunningJob(t *testing.T) {
 // so a second stop is refused.
 func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil, "4": nil, "5": nil}
-	maintenance, turn := pictureOf(cluster), pictureOf(cluster)
+	maintenance, turn := absencePictureOf(cluster), absencePictureOf(cluster)
 	maintenance.Maintenance = &model.Maintenance{Member: "2", By: "eve", Reason: "a new disk"}
 	turn.Upgrade = &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Turn: &model.Turn{Member: "2"}}
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 		{turn, "n1", "n2 has the turn in the patch of the hosts"},
 		{turn, "n2", "n2 has the turn in the patch of the hosts"},
 	} {
-		_, err := (&Judge{Cluster: cluster}).judge(t.Context(), c.p, c.stop)
+		_, err := (&StopJudge{Cluster: cluster}).judge(t.Context(), c.p, c.stop)
 		if (err == nil) != (c.why == "") || err != nil && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why)) {
 			t.Errorf("stop %s: got %v, want %q", c.stop, err, c.why)
 		}
@@ -119,7 +119,7 @@ func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 func TestMayStop_ObserverWithoutQuorum(t *testing.T) {
 	for notes, second := range []error{nil, errors.New("no route to host")} {
 		cluster := members{"1": nil, "2": second}
-		got, err := (&Judge{Cluster: cluster}).judge(t.Context(), pictureOf(cluster), "observer")
+		got, err := (&StopJudge{Cluster: cluster}).judge(t.Context(), absencePictureOf(cluster), "observer")
 		if err != nil || len(got.Notes) != notes {
 			t.Errorf("n2 answers %v: got %q, %v", second, got.Notes, err)
 		}

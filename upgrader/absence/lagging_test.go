@@ -18,10 +18,10 @@ type replicating struct {
 }
 
 func (r replicating) Call(_ context.Context, member, path string, _, out any) error {
-	if path != replication.Path {
+	if path != replication.ReplicationPath {
 		return nil
 	}
-	out.(*replication.Answer).Lagging = r.lagging
+	out.(*replication.ReplicationAnswer).Lagging = r.lagging
 	return r.errs[member]
 }
 
@@ -38,7 +38,7 @@ func TestMayStop_LaggingVoterNotCounted(t *testing.T) {
 		"released leader":   {replicating{three, nil, map[string]error{"2": released, "3": released}}, ""},
 		"no leader":         {replicating{three, nil, map[string]error{"2": errors.New("there is no leader")}}, "cannot tell whether the other members can write without n1: there is no leader"},
 	} {
-		_, err := (&Judge{Cluster: c.cluster}).judge(t.Context(), pictureOf(c.cluster.members), "n1")
+		_, err := (&StopJudge{Cluster: c.cluster}).judge(t.Context(), absencePictureOf(c.cluster.members), "n1")
 		if (err == nil) != (c.why == "") || err != nil && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.why)
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Records reads this member's records.
-type Records interface {
+// AdmissionRecords reads this member's records.
+type AdmissionRecords interface {
 	ledger.Records
 	// Changed returns a channel that is closed when the records change.
 	Changed() <-chan struct{}
@@ -30,21 +30,21 @@ type Members interface {
 	CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error
 }
 
-// Config holds a Control's dependencies.
-type Config struct {
-	Records Records
+// AdmissionConfig holds a Admission's dependencies.
+type AdmissionConfig struct {
+	Records AdmissionRecords
 	Members Members
 	Trust   func() (staging.Trust, error) // the currently trusted keys
 	Limits  archivefile.Limits
 }
 
-// Control admits packages. It is safe for concurrent use.
-type Control struct{ Config }
+// Admission admits packages. It is safe for concurrent use.
+type Admission struct{ AdmissionConfig }
 
-// New returns a Control.
-func New(c Config) *Control { return &Control{c} }
+// NewAdmission returns a Admission.
+func NewAdmission(c AdmissionConfig) *Admission { return &Admission{c} }
 
-func (c *Control) snapshot() (ledger.Picture, error) {
+func (c *Admission) snapshot() (ledger.Picture, error) {
 	records := ledger.Ledger{Records: c.Records}
 	p, err := records.Look()
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *Control) snapshot() (ledger.Picture, error) {
 
 // Admit returns an error unless an upload may be staged: the package must be valid, suit each member's
 // version and platform, and the members must be available. The members in exclude are skipped.
-func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error) {
+func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error) {
 	pkg, err := staging.OpenContext(ctx, spool, a.Size, c.Limits)
 	if err != nil {
 		return a, err

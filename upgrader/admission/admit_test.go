@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
+func admissionPlatform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
 // spacious is a set of members that have enough disk space for any package.
 type spacious struct{}
@@ -38,17 +38,17 @@ const everyPhase = `migrations:
   - {name: widen, phase: expand}
 `
 
-// buildPackage builds a package of 1.1.5 with extra manifest fields and a program for each possible
+// admissionBuildPackage builds a package of 1.1.5 with extra manifest fields and a program for each possible
 // migration.
-func buildPackage(t *testing.T, extra string) []byte {
+func admissionBuildPackage(t *testing.T, extra string) []byte {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{"theseusd", "widen", "move", "drop", "tidy"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("program of "+name+buildstamp.Text(name, "1.1.5")), 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("program of "+name+buildstamp.StampText(name, "1.1.5")), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r := staging.Recipe{Version: "1.1.5", Bins: map[string]string{platform(): dir}, Extra: []byte(extra)}
+	r := staging.Recipe{Version: "1.1.5", Bins: map[string]string{admissionPlatform(): dir}, Extra: []byte(extra)}
 	if strings.Contains(extra, "migrations:") {
 		r.Migrations = r.Bins
 	}
@@ -68,7 +68,7 @@ func admit(t *testing.T, version string, archive []byte, others ...model.Member)
 	}
 	commands := []fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: version, Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
-		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1", Version: version, Platform: platform()}}),
+		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1", Version: version, Platform: admissionPlatform()}}),
 	}
 	for _, m := range others {
 		commands = append(commands, fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: m}))
@@ -95,12 +95,12 @@ func admit(t *testing.T, version string, archive []byte, others ...model.Member)
 	if err != nil {
 		t.Fatal(err)
 	}
-	control := New(Config{Records: s, Members: spacious{}, Limits: archivefile.DefaultLimits(), Trust: trustAll})
+	control := NewAdmission(AdmissionConfig{Records: s, Members: spacious{}, Limits: archivefile.DefaultLimits(), Trust: trustAll})
 	return control.Admit(t.Context(), spool, model.Archive{Digest: digest, Size: size}, nil)
 }
 
 func TestAdmit_TopFolderRefusedOnMixedVersions(t *testing.T) {
-	flat := buildPackage(t, "")
+	flat := admissionBuildPackage(t, "")
 	in, err := zip.NewReader(bytes.NewReader(flat), int64(len(flat)))
 	if err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestAdmit_TopFolderRefusedOnMixedVersions(t *testing.T) {
 	if err := out.Close(); err != nil {
 		t.Fatal(err)
 	}
-	other := model.Member{ID: "2", Name: "n2", Version: "1.1.1", Platform: platform()}
+	other := model.Member{ID: "2", Name: "n2", Version: "1.1.1", Platform: admissionPlatform()}
 	if _, err := admit(t, "1.1.1", inFolder.Bytes(), other); err != nil {
 		t.Errorf("members of one version: %v", err)
 	}
@@ -132,7 +132,7 @@ func TestAdmit_TopFolderRefusedOnMixedVersions(t *testing.T) {
 // Within a release line the tasks run, and the migrations that the data lacks. An older package is admitted only for those.
 func TestAdmit_MigrationsByReleaseLine(t *testing.T) {
 	const all = "widen move drop tidy"
-	archive := buildPackage(t, everyPhase+"requires:\n  migrations: {widen: 1.1.0, move: 1.1.0, drop: 1.1.3}\n")
+	archive := admissionBuildPackage(t, everyPhase+"requires:\n  migrations: {widen: 1.1.0, move: 1.1.0, drop: 1.1.3}\n")
 	if _, err := admit(t, "1.2.0", archive); err == nil || !strings.Contains(err.Error(), "is a downgrade") {
 		t.Errorf("data that began later: %v", err)
 	}
@@ -154,14 +154,14 @@ func TestAdmit_MigrationsByReleaseLine(t *testing.T) {
 }
 
 func TestAdmit_MigratesIfReleaseLineSkipped(t *testing.T) {
-	a, err := admit(t, "0.6.0", buildPackage(t, "reachable: {skips: [0.6]}\n"+everyPhase))
+	a, err := admit(t, "0.6.0", admissionBuildPackage(t, "reachable: {skips: [0.6]}\n"+everyPhase))
 	if err != nil || len(a.Migrations) != 4 || a.Rules == nil {
 		t.Errorf("%+v, %v", a, err)
 	}
 }
 
 func TestAdmit_RecordsMigrations(t *testing.T) {
-	archive := buildPackage(t, everyPhase)
+	archive := admissionBuildPackage(t, everyPhase)
 	a, err := admit(t, "1.0.0", archive)
 	if err != nil {
 		t.Fatal(err)
@@ -174,7 +174,7 @@ func TestAdmit_RecordsMigrations(t *testing.T) {
 	if diff := cmp.Diff(facts.Migrations, a.Migrations); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}
-	if m := a.Migration("move"); m == nil || m.Images[platform()] == "" || m.Memory != 256<<20 {
+	if m := a.Migration("move"); m == nil || m.Images[admissionPlatform()] == "" || m.Memory != 256<<20 {
 		t.Errorf("move: %+v", m)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// arriving inspects the start of an upload.
-type arriving struct {
-	control *Control
+// admissionArriving inspects the start of an upload.
+type admissionArriving struct {
+	control *Admission
 	exclude []string
 	opening staging.Opening
 }
@@ -20,11 +20,11 @@ type arriving struct {
 // Arriving returns a writer for an upload's bytes from the start. A write fails as soon as Admit is
 // certain to refuse the package, which on a slow link saves minutes. The upload still needs Admit
 // at the end.
-func (c *Control) Arriving(exclude []string) io.Writer {
-	return &arriving{control: c, exclude: exclude}
+func (c *Admission) Arriving(exclude []string) io.Writer {
+	return &admissionArriving{control: c, exclude: exclude}
 }
 
-func (a *arriving) Write(b []byte) (int, error) {
+func (a *admissionArriving) Write(b []byte) (int, error) {
 	if proof, found := a.opening.Add(b); found {
 		if err := a.control.checkEarly(proof, a.exclude); err != nil {
 			return 0, err
@@ -36,7 +36,7 @@ func (a *arriving) Write(b []byte) (int, error) {
 // checkEarly returns an error if a package's signed manifest and checksums already show that it will be
 // refused. It skips conditions that may change during the upload: members' availability, disk space, and an
 // upgrade in progress.
-func (c *Control) checkEarly(proof staging.Proof, exclude []string) error {
+func (c *Admission) checkEarly(proof staging.Proof, exclude []string) error {
 	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ const completionLimit = 10 * time.Second
 
 // Completed returns an error while the previous upgrade can be rolled back or waits for members, because
 // staging the next package would silently complete that upgrade.
-func (c *Control) Completed(ctx context.Context) error {
+func (c *Admission) Completed(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, completionLimit)
 	defer cancel()
 	for {

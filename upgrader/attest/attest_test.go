@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-const platform = "linux/amd64"
+const attestPlatform = "linux/amd64"
 
 // trustNoKeys returns a trust with no keys, which may allow unsigned packages.
 func trustNoKeys(unsigned bool) func() (staging.Trust, error) {
@@ -35,19 +35,19 @@ func newAttester(t *testing.T) (*Attester, *store.Store, string) {
 			t.Error(err)
 		}
 	})
-	return New(Config{Self: model.Member{ID: "n1", Version: "1.1.5", Image: "sha256:new", Platform: platform}, Records: s, Trust: trustNoKeys(true),
+	return NewAttester(AttestConfig{Self: model.Member{ID: "n1", Version: "1.1.5", Image: "sha256:new", Platform: attestPlatform}, Records: s, Trust: trustNoKeys(true),
 		Busy: func(time.Duration) {}, Limits: archivefile.DefaultLimits()}), s, dataDir
 }
 
-// buildPackage returns a package for the platform.
-func buildPackage(t *testing.T) []byte {
+// attestBuildPackage returns a package for the platform.
+func attestBuildPackage(t *testing.T) []byte {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.5")), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.5")), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	var archive bytes.Buffer
-	if err := staging.Build(&archive, staging.Recipe{Version: "1.1.5", Bins: map[string]string{platform: dir}, Format: archivefile.TarGz}); err != nil {
+	if err := staging.Build(&archive, staging.Recipe{Version: "1.1.5", Bins: map[string]string{attestPlatform: dir}, Format: archivefile.TarGz}); err != nil {
 		t.Fatal(err)
 	}
 	return archive.Bytes()
@@ -70,14 +70,14 @@ func storePackage(t *testing.T, s *store.Store, archive []byte) model.Archive {
 	if err := spool.Keep(); err != nil {
 		t.Fatal(err)
 	}
-	return model.Archive{Version: "1.1.5", Images: map[string]string{platform: "sha256:new"}, Digest: digest, Size: size}
+	return model.Archive{Version: "1.1.5", Images: map[string]string{attestPlatform: "sha256:new"}, Digest: digest, Size: size}
 }
 
 // The changed byte is not covered by the package's own checksums, so only the digest of the whole file
 // reveals it.
 func TestAttest_DigestMismatch(t *testing.T) {
 	a, s, dataDir := newAttester(t)
-	archive := buildPackage(t)
+	archive := attestBuildPackage(t)
 	of := storePackage(t, s, archive)
 	if found := a.attest(t.Context(), of); len(found) > 0 {
 		t.Errorf("an intact copy was refused: %q", found)
@@ -107,7 +107,7 @@ func TestAttest_DigestMismatch(t *testing.T) {
 
 func TestAttest_UsesThisMembersTrustedKeys(t *testing.T) {
 	a, s, _ := newAttester(t)
-	of := storePackage(t, s, buildPackage(t))
+	of := storePackage(t, s, attestBuildPackage(t))
 	for i, unsigned := range []bool{false, true, false, true} {
 		a.Trust, a.Admitted = trustNoKeys(unsigned), func(string) bool { return i > 1 }
 		found := a.attest(t.Context(), of)
@@ -119,7 +119,7 @@ func TestAttest_UsesThisMembersTrustedKeys(t *testing.T) {
 
 func TestAttest_VerifiesGoodCopyOnce(t *testing.T) {
 	a, s, _ := newAttester(t)
-	of, verifications := storePackage(t, s, buildPackage(t)), 0
+	of, verifications := storePackage(t, s, attestBuildPackage(t)), 0
 	a.Busy = func(time.Duration) { verifications++ }
 	for i, step := range []struct {
 		staging       string

@@ -17,30 +17,30 @@ import (
 )
 
 const (
-	// Limit is how long a member may take to attest its copy.
-	Limit = 5 * time.Minute
+	// AttestLimit is how long a member may take to attest its copy.
+	AttestLimit = 5 * time.Minute
 	// Lease is how long the member that receives an upload may be silent before the staging is
 	// dropped.
 	Lease = time.Minute
 )
 
-// Records gives access to this member's records and packages.
-type Records interface {
+// AttestRecords gives access to this member's records and packages.
+type AttestRecords interface {
 	ledger.Records
 	Archive(digest string) (*blob.Archive, error)
 }
 
-// Cluster is the Attester's interface to the cluster.
-type Cluster interface {
+// AttestCluster is the Attester's interface to the cluster.
+type AttestCluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Config holds an Attester's dependencies.
-type Config struct {
+// AttestConfig holds an Attester's dependencies.
+type AttestConfig struct {
 	Self    model.Member
-	Records Records
-	Cluster Cluster
+	Records AttestRecords
+	Cluster AttestCluster
 	Trust   func() (staging.Trust, error) // the currently trusted keys
 	Limits  archivefile.Limits
 
@@ -57,7 +57,7 @@ type Config struct {
 
 // Attester carries out this member's steps of a staging. It is not safe for concurrent use.
 type Attester struct {
-	Config
+	AttestConfig
 	ledger ledger.Ledger
 	lease  rollout.Clock // measures how long the member that receives the upload has been silent
 
@@ -68,9 +68,9 @@ type Attester struct {
 	verified string
 }
 
-// New returns an Attester.
-func New(c Config) *Attester {
-	return &Attester{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
+// NewAttester returns an Attester.
+func NewAttester(c AttestConfig) *Attester {
+	return &Attester{AttestConfig: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
 // Attend takes this member's next step in the current staging, if there is one.
@@ -82,7 +82,7 @@ func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, er
 		return false, nil
 	}
 	s := a.look(p)
-	if arriving(s) {
+	if attestArriving(s) {
 		a.startHasher(ctx, s.Staging)
 	}
 	switch table.Decide(rows(), s) {

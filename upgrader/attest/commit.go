@@ -52,7 +52,7 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	}
 	staged.Members = rollout.RowsOf(&staged, p.Members, p.Origin, s.Exclude, now)
 	if !kind.Of(&staged).MovesCluster {
-		staged.From = pass.Lowest(staged.Members)
+		staged.From = pass.LowestVersion(staged.Members)
 	}
 	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }
@@ -62,7 +62,7 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	if !kind.OfArchive(of).MovesCluster {
 		return ""
 	}
-	a.Busy(Limit)
+	a.Busy(AttestLimit)
 	all, err := a.packageMigrations(ctx, of)
 	if err != nil {
 		return fmt.Sprintf("it is not known whether migrations of the package will be skipped: %v", err)

@@ -24,7 +24,7 @@ func (a *Attester) attestOnce(ctx context.Context, s *model.Staging) (reasons []
 // attest verifies this member's copy of the package, checks that the member can replace its binary, and
 // unpacks the new one.
 func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
-	a.Busy(Limit)
+	a.Busy(AttestLimit)
 	if err := a.verify(ctx, of); err != nil { // verify even if this member already runs the image, since it may pass the package on
 		return []string{err.Error()}
 	}

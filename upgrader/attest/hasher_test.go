@@ -40,7 +40,7 @@ func attend(t *testing.T, a *Attester, id string, of model.Archive) {
 func TestHasher_HashesDuringUpload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, s, _ := newAttester(t)
-		of := storePackage(t, s, buildPackage(t))
+		of := storePackage(t, s, attestBuildPackage(t))
 		attend(t, a, "dropped", model.Archive{Digest: "none"})
 		attend(t, a, "next", of)
 		if digest, size := a.stopHasher().Digest(); digest != of.Digest || size != of.Size {

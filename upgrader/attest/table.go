@@ -43,8 +43,8 @@ func unreported(s situation) bool {
 	return s.Awaits(s.self) && !reported
 }
 
-// arriving reports whether this member has room for the package, and chunks are still to come.
-func arriving(s situation) bool {
+// attestArriving reports whether this member has room for the package, and chunks are still to come.
+func attestArriving(s situation) bool {
 	v, reported := s.Answers[s.self]
 	return reported && len(v.Reasons) == 0 && !s.Sealed
 }

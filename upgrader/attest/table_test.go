@@ -45,7 +45,7 @@ func TestTable_Decisions(t *testing.T) {
 // A leader sees no lease renewals while it verifies its own copy, so that time must not count
 // against the lease.
 func TestLease_PausedWhileAttesting(t *testing.T) {
-	a := New(Config{Self: model.Member{ID: "n1"}, Cluster: leads{}})
+	a := NewAttester(AttestConfig{Self: model.Member{ID: "n1"}, Cluster: leads{}})
 	s := model.Staging{ID: "s", Sealed: true}
 	for _, c := range []struct {
 		answers, attests map[string]model.Vote
@@ -63,6 +63,6 @@ func TestLease_PausedWhileAttesting(t *testing.T) {
 	}
 }
 
-type leads struct{ Cluster }
+type leads struct{ AttestCluster }
 
 func (leads) Leading() bool { return true }

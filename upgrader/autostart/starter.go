@@ -24,17 +24,17 @@ const (
 	notesKept = 20
 )
 
-// Cluster is the Starter's interface to the cluster.
-type Cluster interface {
+// AutostartCluster is the Starter's interface to the cluster.
+type AutostartCluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Config holds a Starter's dependencies.
-type Config struct {
-	Cluster Cluster
+// AutostartConfig holds a Starter's dependencies.
+type AutostartConfig struct {
+	Cluster AutostartCluster
 	// Obstacles returns a start's effective options and its findings.
-	Obstacles func(context.Context, ledger.Picture, start.Request) (model.Options, []model.Finding, error)
+	Obstacles func(context.Context, ledger.Picture, start.StartRequest) (model.Options, []model.Finding, error)
 	// Busy tells the loop's watchdog how long the next operation may take.
 	Busy func(time.Duration)
 	Now  func() time.Time
@@ -42,12 +42,12 @@ type Config struct {
 
 // Starter starts scheduled upgrades. It is not safe for concurrent use.
 type Starter struct {
-	Config
+	AutostartConfig
 	tried time.Time // time of the last try
 }
 
-// New returns a Starter.
-func New(c Config) *Starter { return &Starter{Config: c} }
+// NewStarter returns a Starter.
+func NewStarter(c AutostartConfig) *Starter { return &Starter{AutostartConfig: c} }
 
 // StartDue acts only on the leader. It starts a scheduled upgrade that is due, drops one that is overdue, or
 // notes in the transcript that the window is closed.
@@ -74,7 +74,7 @@ func (a *Starter) StartDue(ctx context.Context, p ledger.Picture) (acted bool, e
 
 // look returns the current situation, and the time at which the start is or was due.
 func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.Time, err error) {
-	s = situation{Upgrade: up, leading: a.Cluster.Leading(), retryDue: now.Sub(a.tried) >= TryEvery, open: schedule.Open(up.Options, now)}
+	s = situation{Upgrade: up, leading: a.Cluster.Leading(), retryDue: now.Sub(a.tried) >= TryEvery, open: schedule.InWindow(up.Options, now)}
 	if s.leading && up.Schedule != nil {
 		s.hour, at, err = schedule.HourOf(up.Schedule, now)
 	}
@@ -86,7 +86,7 @@ func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.T
 func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	a.Busy(startLimit)
 	up := p.Upgrade
-	o := start.Request{Options: up.Schedule.Options, Exclude: []string{}, Unattended: true}
+	o := start.StartRequest{Options: up.Schedule.Options, Exclude: []string{}, Unattended: true}
 	for _, id := range up.Schedule.Options.Exclude {
 		if p.Members[id].ID != "" { // skip members that have been removed since
 			o.Exclude = append(o.Exclude, id)
@@ -101,7 +101,7 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 	}
 	return true, a.propose(ctx, fsm.OpScheduleDue, fsm.ScheduleDue{
 		ID: up.ID, Schedule: *up.Schedule, Members: start.RowsFor(p, options),
-		Note: start.Note(p, options, up.Schedule.By+", as scheduled") + start.Accepted(up.Schedule.By, found),
+		Note: start.FirstNote(p, options, up.Schedule.By+", as scheduled") + start.AcceptedFindings(up.Schedule.By, found),
 	})
 }
 
@@ -113,7 +113,7 @@ func (a *Starter) drop(ctx context.Context, up *model.Upgrade, note string) erro
 // note adds a line to the transcript, unless the same line was added since the start was scheduled. refusal
 // is set if the line is about a refused start.
 func (a *Starter) note(ctx context.Context, up *model.Upgrade, note, refusal string) (acted bool, err error) {
-	if slices.Contains(schedule.Lines(up), note) || len(schedule.Issues(up)) >= notesKept {
+	if slices.Contains(schedule.ScheduleLines(up), note) || len(schedule.ScheduleIssues(up)) >= notesKept {
 		return false, nil
 	}
 	if refusal != "" && up.ScheduleState != nil {

@@ -13,9 +13,9 @@ import (
 type situation struct {
 	*model.Upgrade
 	leading  bool
-	hour     schedule.Hour // state of the scheduled start; "" without one
-	retryDue bool          // no start was tried within TryEvery
-	open     bool          // the maintenance window is open
+	hour     schedule.StartHour // state of the scheduled start; "" without one
+	retryDue bool               // no start was tried within TryEvery
+	open     bool               // the maintenance window is open
 }
 
 // action is the leader's step for a schedule or a window.
@@ -37,11 +37,11 @@ func rows() []table.Row[situation, action] {
 
 // tooLate reports whether the start is overdue. An overdue start is dropped, so that an upgrade scheduled for
 // the night does not begin at noon.
-func tooLate(s situation) bool { return s.leading && s.hour == schedule.Late }
+func tooLate(s situation) bool { return s.leading && s.hour == schedule.StartLate }
 
 // due reports whether to try the start now. A refused start is retried, since a member may soon be ready, but
 // with a delay, since each try calls every member.
-func due(s situation) bool { return s.leading && s.hour == schedule.Due && s.retryDue }
+func due(s situation) bool { return s.leading && s.hour == schedule.StartDue && s.retryDue }
 
 // windowClosed reports whether members wait for a closed window. The leader then adds a note, so that the
 // transcript explains the wait.

@@ -21,12 +21,12 @@ func TestTable_Decisions(t *testing.T) {
 		want action
 	}{
 		"nothing is scheduled":          {situation{Upgrade: staged, leading: true, retryDue: true}, ""},
-		"early":                         {situation{Upgrade: staged, leading: true, retryDue: true, hour: schedule.Early}, ""},
-		"due":                           {situation{Upgrade: staged, leading: true, retryDue: true, hour: schedule.Due}, begin},
-		"due, and tried just now":       {situation{Upgrade: staged, leading: true, hour: schedule.Due}, ""},
-		"due, and another member leads": {situation{Upgrade: staged, retryDue: true, hour: schedule.Due}, ""},
-		"too late":                      {situation{Upgrade: staged, leading: true, hour: schedule.Late}, drop},
-		"too late, and another leads":   {situation{Upgrade: staged, hour: schedule.Late}, ""},
+		"early":                         {situation{Upgrade: staged, leading: true, retryDue: true, hour: schedule.StartEarly}, ""},
+		"due":                           {situation{Upgrade: staged, leading: true, retryDue: true, hour: schedule.StartDue}, begin},
+		"due, and tried just now":       {situation{Upgrade: staged, leading: true, hour: schedule.StartDue}, ""},
+		"due, and another member leads": {situation{Upgrade: staged, retryDue: true, hour: schedule.StartDue}, ""},
+		"too late":                      {situation{Upgrade: staged, leading: true, hour: schedule.StartLate}, drop},
+		"too late, and another leads":   {situation{Upgrade: staged, hour: schedule.StartLate}, ""},
 
 		"the window is closed":           {situation{Upgrade: rolling(as), leading: true}, noteWindow},
 		"the window is open":             {situation{Upgrade: rolling(as), leading: true, open: true}, ""},

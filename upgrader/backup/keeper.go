@@ -128,7 +128,7 @@ func (k *Keeper) fill(v *fsm.View, w io.Writer, b *model.Backup) error {
 	}
 	b.Version, b.Index = c.Version, v.Index()
 	b.SHA256, err = v.WriteBackup(w, model.BackupHeader{
-		Format: backupfile.Format, Product: k.Self.Version, Version: c.Version, Level: c.Level, Cluster: c.ID,
+		Format: backupfile.BackupFormat, Product: k.Self.Version, Version: c.Version, Level: c.Level, Cluster: c.ID,
 		Made: b.Made, By: b.By, Reason: b.Reason, Index: b.Index})
 	return err
 }

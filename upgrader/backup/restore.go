@@ -35,7 +35,7 @@ func (k *Keeper) Restore(ctx context.Context, body io.Reader, by string) (model.
 		return r, err
 	}
 	defer f.Close()
-	found, err := backupfile.Read(f, nil)
+	found, err := backupfile.ReadBackup(f, nil)
 	if err != nil {
 		return r, model.Problemf(model.Refused, "%v", err)
 	}
@@ -152,7 +152,7 @@ func (k *Keeper) sendRestore(ctx context.Context, f *os.File, id string, r model
 		return err
 	}
 	b := &batch{put: fsm.RestorePut{ID: id}, send: func(put fsm.RestorePut) error { return k.ledger.Propose(ctx, fsm.OpRestorePut, put) }}
-	found, err := backupfile.Read(f, func(_ model.BackupHeader, record backupfile.Record) error { return b.add(record) })
+	found, err := backupfile.ReadBackup(f, func(_ model.BackupHeader, record backupfile.Record) error { return b.add(record) })
 	if err != nil {
 		return err
 	}

@@ -79,6 +79,6 @@ func headerOf(path string) (h model.BackupHeader, ok bool) {
 	if err != nil {
 		return h, false
 	}
-	h, _, err = backupfile.Peek(f, info.Size())
+	h, _, err = backupfile.PeekBackup(f, info.Size())
 	return h, err == nil
 }

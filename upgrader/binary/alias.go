@@ -18,7 +18,7 @@ import (
 // between upgrades.
 
 // startedLink returns the symlink through which a supervisor started this process, if there is one.
-func (o *Own) startedLink() (link sidecar.Files, found bool) {
+func (o *Own) startedLink() (link sidecar.Sidecars, found bool) {
 	if !o.supervised() || len(os.Args) == 0 {
 		return link, false
 	}
@@ -30,11 +30,11 @@ func (o *Own) startedLink() (link sidecar.Files, found bool) {
 		return link, false
 	}
 	info, err := os.Lstat(path)
-	return sidecar.Files{Executable: path}, err == nil && info.Mode()&os.ModeSymlink != 0
+	return sidecar.Sidecars{Executable: path}, err == nil && info.Mode()&os.ModeSymlink != 0
 }
 
 // aliased reports whether the alias beside link is in place.
-func (o *Own) aliased(link sidecar.Files) bool {
+func (o *Own) aliased(link sidecar.Sidecars) bool {
 	target, err := os.Readlink(link.Previous())
 	return err == nil && target == o.Previous()
 }

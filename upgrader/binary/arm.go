@@ -25,10 +25,10 @@ type Plan struct {
 	Upgrade  string
 	Member   string
 	Attempt  int
-	DataDir  string        // its lock identifies the daemon's process
-	Image    string        // sha256:<hex>; must be extracted already
-	Deadline time.Duration // of the member's turn
-	Start    launch.Start  // how the watcher starts the daemon again
+	DataDir  string            // its lock identifies the daemon's process
+	Image    string            // sha256:<hex>; must be extracted already
+	Deadline time.Duration     // of the member's turn
+	Start    launch.Invocation // how the watcher starts the daemon again
 }
 
 // Arm prepares for Swap while the daemon is still serving. It hashes the next binary if the file changed
@@ -60,7 +60,7 @@ func (o *Own) Arm(p Plan) error {
 
 // Near starts a standby watcher if near is true, and stops it otherwise. A standby only makes the next Arm
 // faster. Near must not be called concurrently with Arm.
-func (o *Own) Near(near bool, start launch.Start) {
+func (o *Own) Near(near bool, start launch.Invocation) {
 	if near && o.standby == nil {
 		o.standby = watcher.StandBy(o.Path, o.watcherSockets(start))
 	} else if !near && o.standby != nil {
@@ -77,7 +77,7 @@ func (o *Own) watch(a attempt.Attempt) error {
 			return nil
 		}
 	} // the standby failed; a new watcher will report the cause
-	return watcher.Start(o.Path, digest.Self, o.watcherSockets(a.Start))
+	return watcher.StartWatcher(o.Path, digest.SelfPath, o.watcherSockets(a.Start))
 }
 
 // supervised reports whether a supervisor restarts the daemon when it dies.
@@ -85,7 +85,7 @@ func (o *Own) supervised() bool { return o.Supervised || launch.Supervised() }
 
 // watcherSockets returns the sockets that the watcher keeps open: none under a supervisor, where the
 // restarted daemon opens its own.
-func (o *Own) watcherSockets(start launch.Start) map[string]syscall.Conn {
+func (o *Own) watcherSockets(start launch.Invocation) map[string]syscall.Conn {
 	if o.supervised() {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (o *Own) attempt(p Plan) (attempt.Attempt, error) {
 	if err != nil {
 		return attempt.Attempt{}, err
 	}
-	boot, err := attempt.Boot()
+	boot, err := attempt.BootID()
 	if err != nil {
 		return attempt.Attempt{}, err
 	}
@@ -106,7 +106,7 @@ func (o *Own) attempt(p Plan) (attempt.Attempt, error) {
 		err = errors.New("the upgrade attempt has no data directory")
 	}
 	return attempt.Attempt{
-		V: sidecar.Version, Upgrade: p.Upgrade, Member: p.Member, Number: p.Attempt,
+		V: sidecar.SidecarVersion, Upgrade: p.Upgrade, Member: p.Member, Number: p.Attempt,
 		DataDir: dataDir, Binary: o.Path, OldImage: o.Image, NewImage: p.Image, Next: next,
 		Deadline: p.Deadline.String(), Start: p.Start, Supervised: o.supervised(), Kernel: boot,
 		Started: time.Now().UTC().Format(time.RFC3339),
@@ -145,11 +145,11 @@ func (o *Own) verifyNext(image string) (digest.FileID, error) {
 }
 
 func (o *Own) compareAttributes(path string) error {
-	want, err := fileattr.Of(o.Path)
+	want, err := fileattr.AttributesOf(o.Path)
 	if err != nil {
 		return err
 	}
-	got, err := fileattr.Of(path)
+	got, err := fileattr.AttributesOf(path)
 	if err == nil && got != want {
 		err = fmt.Errorf("file attributes differ: %s has %s, but %s has %s", path, got, o.Path, want)
 	}

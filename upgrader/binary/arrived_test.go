@@ -45,7 +45,7 @@ func TestLocateAfterExec_DoesNotRehashKnownFile(t *testing.T) {
 		{"modified since", written, own.Image},
 		{"another file was hashed", other, own.Image},
 	} {
-		if err := own.Records().Begin(attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, NewImage: stated, Next: one.next}); err != nil {
+		if err := own.Records().Begin(attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1, NewImage: stated, Next: one.next}); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := Arrived(); err != nil || got.Image != one.want {
@@ -76,7 +76,7 @@ func TestPreviousDigest_CachedOnlyIfUnchanged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			own := &Own{Path: filepath.Join(t.TempDir(), "theseusd"), Image: c.image}
 			err := errors.Join(os.WriteFile(own.Previous(), []byte("old"), 0o700), os.Chtimes(own.Previous(), c.written, c.written),
-				own.Records().Begin(attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, OldImage: stated, NewImage: "new", Next: next}))
+				own.Records().Begin(attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1, OldImage: stated, NewImage: "new", Next: next}))
 			before, errOpen := os.Open(own.Previous())
 			if err := errors.Join(err, errOpen); err != nil {
 				t.Fatal(err)

@@ -33,7 +33,7 @@ func TestExtract_KeepsACLAndXattrs(t *testing.T) {
 			t.Fatalf("this test needs a file system with attributes: %v", err)
 		}
 	}
-	want := must(fileattr.Of(path))(t)
+	want := must(fileattr.AttributesOf(path))(t)
 	if !strings.Contains(want.String(), "user.inventory") || !strings.Contains(want.String(), "system.posix_acl_access") {
 		t.Fatal(want)
 	}
@@ -43,7 +43,7 @@ func TestExtract_KeepsACLAndXattrs(t *testing.T) {
 	from := p.put(t, "from", "good 2", "")
 	p.output(t, path, "extract", from)
 	o := &Own{Path: path}
-	if got := must(fileattr.Of(o.Next(image(t, from))))(t); got != want {
+	if got := must(fileattr.AttributesOf(o.Next(image(t, from))))(t); got != want {
 		t.Errorf("the next executable has %s", got)
 	}
 }

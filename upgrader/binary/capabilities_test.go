@@ -103,7 +103,7 @@ func TestSudoersRule_CoversSidecars(t *testing.T) {
 	}
 	pattern, _, _ := strings.Cut(rest, "\n")
 	rule := regexp.MustCompilePOSIX(pattern)
-	files := sidecar.Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
+	files := sidecar.Sidecars{Executable: filepath.Join(t.TempDir(), "theseusd")}
 	part, err := files.Temp(nil)
 	if err != nil {
 		t.Fatal(err)

@@ -31,7 +31,7 @@ func (o *Own) Claim(dataDir string) error {
 		return err
 	}
 	if found {
-		pid, held, err := filelock.Holder(there.DataDir)
+		pid, held, err := filelock.LockHolder(there.DataDir)
 		if err != nil {
 			return fmt.Errorf("check whether the member with data directory %s, which has claimed %s, is running (remove %s if that member does not exist any more): %w",
 				there.DataDir, o.Path, o.sidecars().Path("owner"), err)
@@ -40,7 +40,7 @@ func (o *Own) Claim(dataDir string) error {
 			return model.Problemf(model.Refused, "the member with data directory %s, process %d, runs the same executable", there.DataDir, pid)
 		}
 	}
-	return o.sidecars().Write("owner", ownership{sidecar.Version, sidecar.Escape(mine)})
+	return o.sidecars().Write("owner", ownership{sidecar.SidecarVersion, sidecar.Escape(mine)})
 }
 
 // ClaimedFor reports whether the running binary belongs to the member with this data directory, which need
@@ -57,7 +57,7 @@ func ClaimedFor(dataDir string) (claimed bool, file string, err error) {
 // Claimant returns the data directory of the member that the running binary belongs to, or "". It also returns
 // the path of the ownership record.
 func Claimant() (dataDir, file string, err error) {
-	files, err := sidecar.OfRunning()
+	files, err := sidecar.RunningSidecars()
 	if err != nil {
 		return "", "", err
 	}

@@ -17,14 +17,14 @@ import (
 // CLI manages the command-line binary installed with the daemon. The daemon does not depend on it, so it is
 // updated after the swap. Its sidecar files are named like the daemon's. It is not safe for concurrent use.
 type CLI struct {
-	at      sidecar.Files
-	digests digest.Cache
+	at      sidecar.Sidecars
+	digests digest.ImageCache
 	lastErr error     // result of the last update
 	retryAt time.Time // when to retry after an error
 }
 
 // NewCLI returns the CLI at an absolute path. The file need not exist.
-func NewCLI(path string) *CLI { return &CLI{at: sidecar.Files{Executable: path}} }
+func NewCLI(path string) *CLI { return &CLI{at: sidecar.Sidecars{Executable: path}} }
 
 // cliRetry is the delay before a failed replacement is retried.
 const cliRetry = 10 * time.Second
@@ -62,7 +62,7 @@ func (c *CLI) image() (string, error) {
 func (c *CLI) Replace(ctx context.Context, image, upgrade string, open func() (io.ReadCloser, error)) error {
 	from, err := c.image()
 	if err == nil && from != image {
-		err = c.replace(ctx, replacement{sidecar.Version, upgrade, from, image}, open)
+		err = c.replace(ctx, replacement{sidecar.SidecarVersion, upgrade, from, image}, open)
 	}
 	if err != nil {
 		return fmt.Errorf("make the CLI %s match this release: %w", c.at.Executable, err)
@@ -99,9 +99,9 @@ func (c *CLI) replace(ctx context.Context, r replacement, read func() (io.ReadCl
 
 // writeNext writes the new CLI to a temporary file beside the installed one.
 func (c *CLI) writeNext(ctx context.Context, r replacement, open func() (io.ReadCloser, error)) (path string, err error) {
-	want := fileattr.Plain(0o755)
+	want := fileattr.PlainAttributes(0o755)
 	if r.From != "" {
-		if want, err = fileattr.Of(c.at.Executable); err != nil {
+		if want, err = fileattr.AttributesOf(c.at.Executable); err != nil {
 			return "", err
 		}
 	}
@@ -117,7 +117,7 @@ func (c *CLI) writeNext(ctx context.Context, r replacement, open func() (io.Read
 	if err := want.Apply(ctx, part); err != nil {
 		return "", errors.Join(err, os.Remove(part))
 	}
-	return part, fileattr.Sync(part)
+	return part, fileattr.SyncFile(part)
 }
 
 // keepPrevious saves the installed CLI as ".<base>.previous".
@@ -127,9 +127,9 @@ func (c *CLI) keepPrevious(r replacement) error {
 	}
 	tmp := c.at.Path("part-previous")
 	if err := os.Link(c.at.Executable, tmp); err != nil {
-		want, err := fileattr.Of(c.at.Executable)
+		want, err := fileattr.AttributesOf(c.at.Executable)
 		if err == nil {
-			err = fileattr.Copy(c.at.Executable, tmp, want)
+			err = fileattr.CopyFile(c.at.Executable, tmp, want)
 		}
 		if err != nil {
 			return err
@@ -168,7 +168,7 @@ func (c *CLI) restore(r replacement) error {
 	if r.From == "" {
 		return durable.Remove(c.at.Executable)
 	}
-	kept, err := digest.Of(c.at.Previous())
+	kept, err := digest.ImageOf(c.at.Previous())
 	if err == nil && kept != r.From {
 		err = fmt.Errorf("%s has digest %s, expected %s", c.at.Previous(), kept, r.From)
 	}

@@ -50,7 +50,7 @@ func TestCLI_ReplaceAndPutBack(t *testing.T) {
 	path := p.write(t, "theseus", "old")
 	chmod(t, path, 0o750)
 	setcap(t, bothCaps, path)
-	before := must(fileattr.Of(path))(t)
+	before := must(fileattr.AttributesOf(path))(t)
 	old := string(variantBytes("old"))
 	c := NewCLI(path)
 
@@ -59,7 +59,7 @@ func TestCLI_ReplaceAndPutBack(t *testing.T) {
 	}
 	wantContent(t, path, "new")
 	wantContent(t, c.at.Previous(), old)
-	if got := must(fileattr.Of(path))(t); got != before {
+	if got := must(fileattr.AttributesOf(path))(t); got != before {
 		t.Errorf("attributes = %v, want %v", got, before)
 	}
 
@@ -73,7 +73,7 @@ func TestCLI_ReplaceAndPutBack(t *testing.T) {
 		}
 	}
 	wantContent(t, path, old)
-	if got := must(fileattr.Of(path))(t); got != before {
+	if got := must(fileattr.AttributesOf(path))(t); got != before {
 		t.Errorf("attributes after PutBack = %v, want %v", got, before)
 	}
 	if diff := cmp.Diff([]string{"theseus"}, listing(t, p.bin)); diff != "" {
@@ -165,7 +165,7 @@ func TestCLI_ResumeAfterKill(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := c.at.Write("replaced", replacement{sidecar.Version, "u1", old, to}); err != nil { // killed before the rename
+	if err := c.at.Write("replaced", replacement{sidecar.SidecarVersion, "u1", old, to}); err != nil { // killed before the rename
 		t.Fatal(err)
 	}
 	replaceCLI(t, c, "new")

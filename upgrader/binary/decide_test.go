@@ -138,7 +138,7 @@ func TestHeal_WatcherKilledMidWrite(t *testing.T) {
 			Starts  int    `json:"starts"`
 			Judged  int    `json:"judged"`
 			Deaths  int    `json:"deaths"`
-		}{V: sidecar.Version, Upgrade: a.Upgrade, Attempt: a.Number, Kernel: a.Kernel}
+		}{V: sidecar.SidecarVersion, Upgrade: a.Upgrade, Attempt: a.Number, Kernel: a.Kernel}
 		if _, err := m.own.sidecars().Read("ends", &e); err != nil {
 			t.Fatal(err)
 		}

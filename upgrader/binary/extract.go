@@ -21,7 +21,7 @@ import (
 func (o *Own) Extract(ctx context.Context, r io.Reader, image string) (string, error) {
 	o.files.Lock()
 	defer o.files.Unlock()
-	want, err := fileattr.Of(o.Path)
+	want, err := fileattr.AttributesOf(o.Path)
 	if err != nil {
 		return "", err
 	}
@@ -37,7 +37,7 @@ func (o *Own) Extract(ctx context.Context, r io.Reader, image string) (string, e
 	if err := want.Apply(ctx, part); err != nil {
 		return "", err
 	}
-	if err := fileattr.Sync(part); err != nil {
+	if err := fileattr.SyncFile(part); err != nil {
 		return "", err
 	}
 	if err := os.Rename(part, next); err != nil {
@@ -47,7 +47,7 @@ func (o *Own) Extract(ctx context.Context, r io.Reader, image string) (string, e
 }
 
 func (o *Own) isExtracted(path, image string, want fileattr.Attributes) bool {
-	has, err := fileattr.Of(path)
+	has, err := fileattr.AttributesOf(path)
 	if err != nil || has != want {
 		return false
 	}
@@ -56,7 +56,7 @@ func (o *Own) isExtracted(path, image string, want fileattr.Attributes) bool {
 }
 
 // writePart copies r to a new temporary sidecar file and verifies its image.
-func writePart(ctx context.Context, files sidecar.Files, r io.Reader, image string) (path string, err error) {
+func writePart(ctx context.Context, files sidecar.Sidecars, r io.Reader, image string) (path string, err error) {
 	f, err := files.Part()
 	if err != nil {
 		return "", err
@@ -70,7 +70,7 @@ func writePart(ctx context.Context, files sidecar.Files, r io.Reader, image stri
 	if _, err := io.Copy(io.MultiWriter(f, h), cancellable{ctx, r}); err != nil {
 		return "", err
 	}
-	if got := digest.Prefix + hex.EncodeToString(h.Sum(nil)); got != image {
+	if got := digest.ImagePrefix + hex.EncodeToString(h.Sum(nil)); got != image {
 		return "", fmt.Errorf("its digest is %s, expected %s", got, image)
 	}
 	return f.Name(), f.Sync()

@@ -56,7 +56,7 @@ func TestExtract_WrongDigest(t *testing.T) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	for _, ctx := range []context.Context{context.Background(), ended} {
-		_, err := o.Extract(ctx, strings.NewReader("other bytes"), digest.Prefix+strings.Repeat("0", 64))
+		_, err := o.Extract(ctx, strings.NewReader("other bytes"), digest.ImagePrefix+strings.Repeat("0", 64))
 		if err == nil {
 			t.Error("extracted")
 		}

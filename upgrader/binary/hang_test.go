@@ -14,16 +14,16 @@ import (
 
 // The timings of the watcher and the daemon (rule S6).
 const (
-	silenceLimit = 5 * time.Second // without a heartbeat for this long, the daemon is hung
-	beatInterval = time.Second
-	pollInterval = 200 * time.Millisecond
+	binarySilenceLimit = 5 * time.Second // without a heartbeat for this long, the daemon is hung
+	binaryBeatInterval = time.Second
+	binaryPollInterval = 200 * time.Millisecond
 )
 
 // swapTo swaps the member to variant, after recording a trial run of zero duration.
 func (m *member) swapTo(variant string, deadline time.Duration) (next string) {
 	m.t.Helper()
 	next = m.extract(variant)
-	if err := m.own.Records().Tried(selfcheck.Report{V: selfcheck.Version, Image: next}); err != nil {
+	if err := m.own.Records().Tried(selfcheck.SelfCheckReport{V: selfcheck.SelfCheckVersion, Image: next}); err != nil {
 		m.t.Fatal(err)
 	}
 	m.testDirs.own(m.t, m.own.sidecars().Path("tried"))
@@ -150,8 +150,8 @@ func TestWatcher_WaitsForQuorumUntilDeadline(t *testing.T) {
 	m.awaitReverted(hung, "saw no quorum for 8s")
 }
 
-// beatsPastLimit is a number of heartbeats that takes longer than silenceLimit.
-const beatsPastLimit = uint64(silenceLimit/beatInterval) + 1
+// beatsPastLimit is a number of heartbeats that takes longer than binarySilenceLimit.
+const beatsPastLimit = uint64(binarySilenceLimit/binaryBeatInterval) + 1
 
 // The watcher already runs before the swap, but a hang before the swap is not the new build's fault (rule S6).
 func TestWatcher_IgnoresHungOldBinary(t *testing.T) {
@@ -161,7 +161,7 @@ func TestWatcher_IgnoresHungOldBinary(t *testing.T) {
 	m.awaitServing()
 	m.must("hang")
 	pid := m.daemonPID()
-	sleepPast(silenceLimit)
+	sleepPast(binarySilenceLimit)
 	if now := m.daemonPID(); now != pid {
 		t.Errorf("process %d was replaced by %d", pid, now)
 	}
@@ -181,9 +181,9 @@ func TestWatcher_ToleratesHostSuspend(t *testing.T) {
 	}
 	syscall.Kill(watchers[0], syscall.SIGSTOP)
 	syscall.Kill(pid, syscall.SIGSTOP)
-	sleepPast(silenceLimit)
+	sleepPast(binarySilenceLimit)
 	syscall.Kill(watchers[0], syscall.SIGCONT)
-	sleepPast(2 * pollInterval)
+	sleepPast(2 * binaryPollInterval)
 	syscall.Kill(pid, syscall.SIGCONT)
 	m.awaitBeats(2)
 	m.wantNoRevert()
@@ -193,7 +193,7 @@ func TestWatcher_ToleratesHostSuspend(t *testing.T) {
 }
 
 // sleepPast sleeps for longer than d, for tests that check that nothing happens.
-func sleepPast(d time.Duration) { <-time.After(d + beatInterval) }
+func sleepPast(d time.Duration) { <-time.After(d + binaryBeatInterval) }
 
 // Covers rule S24 of docs/dev/protocol.md.
 func TestWatcher_RevertsUnexecutableBinary(t *testing.T) {

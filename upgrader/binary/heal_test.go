@@ -141,7 +141,7 @@ func TestWatcher_IgnoresCleanStop(t *testing.T) {
 	syscall.Kill(pid, syscall.SIGTERM)
 	<-m.died
 	m.awaitWatcherExit(attempt)
-	if _, held, err := filelock.Holder(m.data); held || err != nil {
+	if _, held, err := filelock.LockHolder(m.data); held || err != nil {
 		t.Errorf("a daemon runs: %v, %v", held, err)
 	}
 	if v, err := m.verdict(); err != nil || v.Deaths != 0 {
@@ -193,7 +193,7 @@ func TestWatcher_LeavesRestartToSupervisor(t *testing.T) {
 			}
 			return nil
 		})
-		if _, held, err := filelock.Holder(m.data); held || err != nil {
+		if _, held, err := filelock.LockHolder(m.data); held || err != nil {
 			t.Fatalf("a daemon runs: %v, %v", held, err)
 		}
 		m.start() // as the supervisor would

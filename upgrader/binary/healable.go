@@ -26,7 +26,7 @@ func (o *Own) healable() (found []Finding) {
 			"use a kernel that has that system call, such as Linux 5.3, and allow it in the seccomp profile " +
 				"(systemd: SystemCallFilter=pidfd_open pidfd_send_signal); or upgrade by hand (docs/manual-upgrade.md)"})
 	}
-	if _, err := attempt.Boot(); err != nil {
+	if _, err := attempt.BootID(); err != nil {
 		found = append(found, Finding{"watcher possible", o.Path, err.Error(),
 			"make /proc/sys/kernel/random/boot_id readable for this member (systemd: no ProcSubset=pid)"})
 	}
@@ -58,7 +58,7 @@ func tryLocks(paths ...string) error {
 		if err != nil {
 			return err
 		}
-		err = filelock.Take(f, unix.LOCK_EX|unix.LOCK_NB)
+		err = filelock.Flock(f, unix.LOCK_EX|unix.LOCK_NB)
 		f.Close()
 		if err != nil && !errors.Is(err, unix.EWOULDBLOCK) {
 			return fmt.Errorf("flock %s: %w", path, err)

@@ -42,7 +42,7 @@ func (o *Own) binaryIssue() string {
 // runsInstalledFile reports whether the installed file is the running one. The kernel forbids writes to a
 // running binary, so it need not be hashed.
 func (o *Own) runsInstalledFile() bool {
-	runs, err := os.Stat(digest.Self)
+	runs, err := os.Stat(digest.SelfPath)
 	if err != nil {
 		return false
 	}

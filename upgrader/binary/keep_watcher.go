@@ -30,6 +30,6 @@ func (o *Own) reviveWatcher() error {
 	if _, open, err := o.Records().Attempt(); err != nil || !open {
 		return err
 	}
-	o.watchers = watcher.ContinueKnown(o.Path, o.watchers)
-	return watcher.Resume(o.Path)
+	o.watchers = watcher.ContinueKnownWatcher(o.Path, o.watchers)
+	return watcher.ResumeWatcher(o.Path)
 }

@@ -162,7 +162,7 @@ func (p testDirs) output(t *testing.T, path string, args ...string) string {
 
 func image(t *testing.T, path string) string {
 	t.Helper()
-	got, err := digest.Of(path)
+	got, err := digest.ImageOf(path)
 	if err != nil {
 		t.Fatal(err)
 	}

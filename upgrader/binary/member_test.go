@@ -140,7 +140,7 @@ func (m *member) extract(variant string) (image string) {
 	m.t.Helper()
 	from := m.put(m.t, "from", variant, "")
 	defer os.Remove(from)
-	image, err := digest.Of(from)
+	image, err := digest.ImageOf(from)
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -180,7 +180,7 @@ func (m *member) attempt() *os.File {
 func (m *member) awaitWatcherExit(attempt *os.File) {
 	m.t.Helper()
 	until(m.t, "the watcher ends", func() error {
-		if err := filelock.Take(attempt, syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		if err := filelock.Flock(attempt, syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			return fmt.Errorf("it holds the attempt: %w\n%s", err, m.log)
 		}
 		return nil

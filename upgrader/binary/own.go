@@ -24,7 +24,7 @@ type Own struct {
 	// cannot detect one.
 	Supervised bool
 
-	digests digest.Cache // of Path and the sidecar files
+	digests digest.ImageCache // of Path and the sidecar files
 
 	standby  *watcher.Standby // for the next Arm, or nil
 	arming   sync.Mutex       // held while a watcher is started
@@ -36,11 +36,11 @@ type Own struct {
 // Locate finds the binary that this process runs. The file may have been replaced or removed since; see
 // Present.
 func Locate() (*Own, error) {
-	files, err := sidecar.OfRunning()
+	files, err := sidecar.RunningSidecars()
 	if err != nil {
 		return nil, err
 	}
-	image, err := digest.Running()
+	image, err := digest.RunningImage()
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func Locate() (*Own, error) {
 // Arrived is a faster Locate for use after an exec, while clients are waiting. It skips hashing if the
 // running file is the one that was hashed for the open attempt.
 func Arrived() (*Own, error) {
-	files, err := sidecar.OfRunning()
+	files, err := sidecar.RunningSidecars()
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (o *Own) Succeeds(before *os.File) {
 
 // runsFile reports whether this process runs the file that had this id before it was renamed.
 func runsFile(next digest.FileID) bool {
-	f, err := os.Open(digest.Self)
+	f, err := os.Open(digest.SelfPath)
 	if err != nil {
 		return false
 	}
@@ -91,10 +91,10 @@ func runsFile(next digest.FileID) bool {
 	return err == nil && same
 }
 
-func (o *Own) sidecars() sidecar.Files { return sidecar.Files{Executable: o.Path} }
+func (o *Own) sidecars() sidecar.Sidecars { return sidecar.Sidecars{Executable: o.Path} }
 
 // Records returns the on-disk records of attempts to replace the binary.
-func (o *Own) Records() attempt.Records { return attempt.Beside(o.Path) }
+func (o *Own) Records() attempt.Attempts { return attempt.AttemptsBeside(o.Path) }
 
 // Present returns an error if Path is no longer a regular file.
 func (o *Own) Present() error {

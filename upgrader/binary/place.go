@@ -41,11 +41,11 @@ func checkNotMountPoint(path string) error {
 // running binary's, as after a package manager replaced it. The next binary would otherwise inherit the wrong
 // attributes.
 func (o *Own) checkAttributes() error {
-	now, err := fileattr.Of(o.Path)
+	now, err := fileattr.AttributesOf(o.Path)
 	if err != nil {
 		return err
 	}
-	runs, err := fileattr.OfRunning()
+	runs, err := fileattr.RunningAttributes()
 	if err == nil && now != runs {
 		err = fmt.Errorf("it was replaced after this process started: the file has %s, and the running binary %s", now, runs)
 	}

@@ -39,10 +39,10 @@ var swaps = []struct {
 func playSwaps(dir string) error {
 	o := &Own{Path: filepath.Join(dir, "bin", "theseusd")}
 	var err error
-	if o.Image, err = digest.Of(o.Path); err != nil {
+	if o.Image, err = digest.ImageOf(o.Path); err != nil {
 		return err
 	}
-	next, err := digest.Of(filepath.Join(dir, "next"))
+	next, err := digest.ImageOf(filepath.Join(dir, "next"))
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func playSwaps(dir string) error {
 			return err
 		}
 		// This sync gives the test one power cut between two steps.
-		if err := fileattr.Sync(filepath.Join(dir, "bin", "other")); err != nil {
+		if err := fileattr.SyncFile(filepath.Join(dir, "bin", "other")); err != nil {
 			return err
 		}
 	}

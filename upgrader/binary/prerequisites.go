@@ -125,7 +125,7 @@ func writable(path string) error {
 
 // tryReplace creates and removes a file in the binary's directory, and checks that the binary may be renamed
 // over.
-func tryReplace(files sidecar.Files) error {
+func tryReplace(files sidecar.Sidecars) error {
 	f, err := files.Part()
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func tryReplace(files sidecar.Files) error {
 }
 
 // checkSticky returns an error if the directory's sticky bit forbids renaming over the binary.
-func checkSticky(files sidecar.Files) error {
+func checkSticky(files sidecar.Sidecars) error {
 	var dir, file unix.Stat_t
 	if err := errors.Join(unix.Stat(files.Dir(), &dir), unix.Lstat(files.Executable, &file)); err != nil {
 		return err
@@ -150,13 +150,13 @@ func checkSticky(files sidecar.Files) error {
 }
 
 // tryAttributes applies the binary's owner, mode and capabilities to a temporary file.
-func tryAttributes(ctx context.Context, files sidecar.Files) error {
+func tryAttributes(ctx context.Context, files sidecar.Sidecars) error {
 	tmp, err := files.Temp(nil)
 	if err != nil {
 		return err
 	}
 	defer os.Remove(tmp)
-	attrs, err := fileattr.Of(files.Executable)
+	attrs, err := fileattr.AttributesOf(files.Executable)
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func TestClaim_OneDataDirectory(t *testing.T) {
 	p := newTestDirs(t, os.Geteuid())
 	o := &Own{Path: p.put(t, "theseusd", "", "")}
 	other := t.TempDir()
-	lock, err := filelock.DataDir(other)
+	lock, err := filelock.LockDataDir(other)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestClaim_OneDataDirectory(t *testing.T) {
 func locked(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	lock, err := filelock.DataDir(dir)
+	lock, err := filelock.LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,11 +58,11 @@ func (o *Own) Recall(image string) error {
 	if err := os.Remove(next); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("revert: %w", err)
 	}
-	want, err := fileattr.Of(kept)
+	want, err := fileattr.AttributesOf(kept)
 	if err == nil {
 		// Copy instead of linking. A hard link's ctime would change with the original's, which would force
 		// the file to be hashed again while this member is down.
-		err = fileattr.Copy(kept, next, want)
+		err = fileattr.CopyFile(kept, next, want)
 	}
 	if err != nil {
 		return fmt.Errorf("revert: install the previous executable: %w", err)

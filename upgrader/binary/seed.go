@@ -20,7 +20,7 @@ func Seed(path string) error {
 	if err != nil {
 		return fmt.Errorf("install the executable of a member: %w", err)
 	}
-	files := sidecar.Files{Executable: at}
+	files := sidecar.Sidecars{Executable: at}
 	err = files.Locked(func() error {
 		due, err := needsSeed(files)
 		if err != nil || !due {
@@ -35,7 +35,7 @@ func Seed(path string) error {
 }
 
 // needsSeed reports whether the binary is missing, or is unclaimed and differs from the running one.
-func needsSeed(files sidecar.Files) (bool, error) {
+func needsSeed(files sidecar.Sidecars) (bool, error) {
 	_, err := os.Stat(files.Executable)
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, nil
@@ -47,16 +47,16 @@ func needsSeed(files sidecar.Files) (bool, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
-	there, err := digest.Of(files.Executable)
+	there, err := digest.ImageOf(files.Executable)
 	if err != nil {
 		return false, err
 	}
-	own, err := digest.Running()
+	own, err := digest.RunningImage()
 	return own != there, err
 }
 
 func copySelf(w io.Writer) error {
-	self, err := os.Open(digest.Self)
+	self, err := os.Open(digest.SelfPath)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestSeed_KeepsClaimedBinary(t *testing.T) {
-	own, err := digest.Running()
+	own, err := digest.RunningImage()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,14 +25,14 @@ func TestSeed_KeepsClaimedBinary(t *testing.T) {
 		{"claimed but deleted", false, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			files := sidecar.Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
+			files := sidecar.Sidecars{Executable: filepath.Join(t.TempDir(), "theseusd")}
 			if c.there {
 				if err := os.WriteFile(files.Executable, []byte("another release"), 0o755); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if c.owned {
-				if err := files.Write("owner", ownership{sidecar.Version, "/var/lib/theseus"}); err != nil {
+				if err := files.Write("owner", ownership{sidecar.SidecarVersion, "/var/lib/theseus"}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -41,7 +41,7 @@ func TestSeed_KeepsClaimedBinary(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			got, err := digest.Of(files.Executable)
+			got, err := digest.ImageOf(files.Executable)
 			if kept := got != own; err != nil || kept != c.kept {
 				t.Errorf("kept: %v, want %v (%v)", kept, c.kept, err)
 			}

@@ -44,7 +44,7 @@ func TestSIGHUP_DuringUpgrade(t *testing.T) {
 	stop := m.hangUp(pid)
 	for i, next := range images {
 		n := i + 1
-		if _, err := selfcheck.Run(t.Context(), m.own.Next(next), nil, time.Minute); err != nil {
+		if _, err := selfcheck.RunSelfCheck(t.Context(), m.own.Next(next), nil, time.Minute); err != nil {
 			t.Error(err)
 		}
 		m.arm(n, next)

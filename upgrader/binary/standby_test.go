@@ -78,7 +78,7 @@ func TestStandby_ExitsIfUnused(t *testing.T) {
 			ready := m.near()
 			happens(m)
 			m.awaitExit(ready)
-			_, runs, err := filelock.Holder(m.data)
+			_, runs, err := filelock.LockHolder(m.data)
 			if killed := what == "the daemon is killed"; err != nil || runs == killed {
 				t.Errorf("a daemon runs: %v, %v\n%s", runs, err, m.log)
 			}

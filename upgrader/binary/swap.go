@@ -86,12 +86,12 @@ func (o *Own) repair() error {
 	if err != nil || !open {
 		return err
 	}
-	kept, err := digest.Of(o.Previous())
+	kept, err := digest.ImageOf(o.Previous())
 	if err == nil && kept == a.OldImage {
 		return nil
 	}
 	lost := &NotKeptError{Path: o.Previous(), Want: a.OldImage, Got: kept}
-	if runs, err := digest.Running(); err != nil || runs != a.OldImage {
+	if runs, err := digest.RunningImage(); err != nil || runs != a.OldImage {
 		return errors.Join(lost, err)
 	}
 	tmp := o.sidecars().Path("part-previous")
@@ -110,11 +110,11 @@ func (o *Own) linkOrCopyPrevious(tmp string) error {
 	if os.Link(o.Previous(), tmp) == nil {
 		return nil
 	}
-	want, err := fileattr.Of(o.Previous())
+	want, err := fileattr.AttributesOf(o.Previous())
 	if err != nil {
 		return err
 	}
-	return fileattr.Copy(o.Previous(), tmp, want)
+	return fileattr.CopyFile(o.Previous(), tmp, want)
 }
 
 // PutBack restores the previous binary and records the reason as the open attempt's verdict. Only old code

@@ -24,8 +24,8 @@ func TestSwap_KeepsPIDSocketAndLock(t *testing.T) {
 	if got, _ := m.awaitImage(next); got != pid {
 		t.Errorf("the pid is %d, it was %d", got, pid)
 	}
-	var held *filelock.HeldError
-	if _, err := filelock.DataDir(m.data); !errors.As(err, &held) || held.PID != pid {
+	var held *filelock.LockedError
+	if _, err := filelock.LockDataDir(m.data); !errors.As(err, &held) || held.PID != pid {
 		t.Errorf("the data directory is not locked by process %d: %v", pid, err)
 	}
 	if got := image(t, m.own.Previous()); got != m.own.Image {
@@ -152,7 +152,7 @@ func (m *member) extractBytes(text string) (image string) {
 		m.t.Fatal(err)
 	}
 	defer os.Remove(from)
-	image, err := digest.Of(from)
+	image, err := digest.ImageOf(from)
 	if err != nil {
 		m.t.Fatal(err)
 	}

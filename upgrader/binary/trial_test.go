@@ -10,9 +10,9 @@ import (
 )
 
 // try does a trial run and returns its only report.
-func try(t *testing.T, path string, limit time.Duration) (r selfcheck.Report, err error) {
+func try(t *testing.T, path string, limit time.Duration) (r selfcheck.SelfCheckReport, err error) {
 	t.Helper()
-	all, err := selfcheck.Run(t.Context(), path, nil, limit)
+	all, err := selfcheck.RunSelfCheck(t.Context(), path, nil, limit)
 	if err != nil {
 		return r, err
 	}

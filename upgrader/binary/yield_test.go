@@ -24,7 +24,7 @@ func exitAfterSwap(t *testing.T, variant string) (m *member, next string) {
 		}
 		return nil
 	})
-	if _, held, err := filelock.Holder(m.data); held || err != nil {
+	if _, held, err := filelock.LockHolder(m.data); held || err != nil {
 		t.Fatalf("a daemon runs: %v, %v", held, err)
 	}
 	return m, next

@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Cluster is the Prover's interface to the cluster.
-type Cluster interface {
+// CanaryCluster is the Canary's interface to the cluster.
+type CanaryCluster interface {
 	// Propose commits a command and returns once it is applied locally.
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
 	// ReadIndex waits until the local store has every commit from before the call.
@@ -30,14 +30,14 @@ type Cluster interface {
 
 // Trials runs other binaries on copies of this member's records.
 type Trials interface {
-	Run(ctx context.Context, x trial.Executable, upgrade string) (trial.Result, error)
+	Run(ctx context.Context, x trial.Executable, upgrade string) (trial.TrialResult, error)
 	Limit() time.Duration // the timeout of a run
 }
 
-// Config holds a Prover's dependencies.
-type Config struct {
+// CanaryConfig holds a Canary's dependencies.
+type CanaryConfig struct {
 	Self    model.Member
-	Cluster Cluster
+	Cluster CanaryCluster
 	Records ledger.Log
 	Trials  Trials
 	// Kept returns the path of this member's previous binary with that image, or a *binary.NotKeptError.
@@ -46,12 +46,12 @@ type Config struct {
 	Shapes func(context.Context) (map[string]string, error)
 }
 
-// Prover runs the canary test on upgraded members, and handles the test's requests to this member.
-type Prover struct{ Config }
+// Canary runs the canary test on upgraded members, and handles the test's requests to this member.
+type Canary struct{ CanaryConfig }
 
-// New returns a Prover and registers its handlers for calls from other members.
-func New(config Config) *Prover {
-	p := &Prover{config}
+// NewCanary returns a Canary and registers its handlers for calls from other members.
+func NewCanary(config CanaryConfig) *Canary {
+	p := &Canary{config}
 	p.Cluster.Handle(pathWrite, p.answerWrite)
 	p.Cluster.Handle(pathRead, p.answerRead)
 	p.Cluster.Handle(pathShapes, p.answerShapes)
@@ -61,7 +61,7 @@ func New(config Config) *Prover {
 
 // Prove tests on an upgraded member that the new version works and that the previous binary can read its
 // records, and records the result. An error means that the test could not be run, and must be retried.
-func (p *Prover) Prove(ctx context.Context, on ledger.Picture, member string) error {
+func (p *Canary) Prove(ctx context.Context, on ledger.Picture, member string) error {
 	proof, note, err := p.prove(ctx, on, member)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (p *Prover) Prove(ctx context.Context, on ledger.Picture, member string) er
 	return p.propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: on.Upgrade.ID, Note: note, Proof: proof})
 }
 
-func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (proof model.Proof, note string, err error) {
+func (p *Canary) prove(ctx context.Context, on ledger.Picture, member string) (proof model.Proof, note string, err error) {
 	up, name := on.Upgrade, on.Members[member].Name
 	var found, back []string
 	var wrote, summary string
@@ -106,7 +106,7 @@ func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (p
 
 // Works tests an upgraded member: it writes through that member, reads through another one, and compares the
 // API response types of the two versions. It returns the failures, and a summary of the tests.
-func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, summary string, err error) {
+func (p *Canary) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, summary string, err error) {
 	var changed []string
 	var compared bool
 	var shapes errgroup.Group
@@ -121,15 +121,15 @@ func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (f
 	return append(findings, changed...), passedNote(on, member, compared), nil
 }
 
-// callLimit is how long a member may take to answer.
-const callLimit = 10 * time.Second
+// canaryCallLimit is how long a member may take to answer.
+const canaryCallLimit = 10 * time.Second
 
-func (p *Prover) ask(ctx context.Context, member, path string, in, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, callLimit)
+func (p *Canary) ask(ctx context.Context, member, path string, in, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, canaryCallLimit)
 	defer cancel()
 	return p.Cluster.Call(ctx, member, path, in, out)
 }
 
-func (p *Prover) propose(ctx context.Context, op fsm.Op, body any) error {
+func (p *Canary) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.Ledger{Proposer: p.Cluster}.Propose(ctx, op, body)
 }

@@ -17,25 +17,25 @@ const pathRollback = "/upgrade/prove-back"
 
 // KeptReads tests whether this member's previous binary can read the current records. Findings mean that it
 // cannot be rolled back; an error means that the test could not be run.
-func (p *Prover) KeptReads(ctx context.Context, up *model.Upgrade) (findings []string, err error) {
+func (p *Canary) KeptReads(ctx context.Context, up *model.Upgrade) (findings []string, err error) {
 	t, err := p.tryKept(ctx, up)
 	return t.Findings, err
 }
 
 // tryKept runs the previous binary on a copy of the records.
-func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result, err error) {
+func (p *Canary) tryKept(ctx context.Context, up *model.Upgrade) (t trial.TrialResult, err error) {
 	row := up.Member(p.Self.ID)
 	if row == nil {
 		return t, fmt.Errorf("check that the canary can be rolled back: %s does not take part in this upgrade", p.Self.Name)
 	}
 	if row.Image == p.Self.Image {
-		return trial.Result{Note: "it runs the previous version"}, nil
+		return trial.TrialResult{Note: "it runs the previous version"}, nil
 	}
 	kept, err := p.Kept(row.Image)
 	var gone *binary.NotKeptError
 	switch {
 	case errors.As(err, &gone):
-		return trial.Result{Findings: []string{fmt.Sprintf("cannot be rolled back to %s: %v", row.From, gone)}}, nil
+		return trial.TrialResult{Findings: []string{fmt.Sprintf("cannot be rolled back to %s: %v", row.From, gone)}}, nil
 	case err != nil:
 		return t, fmt.Errorf("check that the canary can be rolled back: %w", err)
 	}
@@ -48,7 +48,7 @@ func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result
 	return t, nil
 }
 
-func (p *Prover) answerRollback(ctx context.Context, in json.RawMessage) (any, error) {
+func (p *Canary) answerRollback(ctx context.Context, in json.RawMessage) (any, error) {
 	up, err := ledger.Asked(ctx, p.Records, in)
 	if err != nil {
 		return nil, err
@@ -62,10 +62,10 @@ func (p *Prover) answerRollback(ctx context.Context, in json.RawMessage) (any, e
 
 // Rollback has a member test that it can be rolled back. Findings mean that it cannot; an error means that
 // the test could not be run. summary describes the test.
-func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade) (findings []string, summary string, err error) {
+func (p *Canary) Rollback(ctx context.Context, member string, up *model.Upgrade) (findings []string, summary string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Trials.Limit())
 	defer cancel()
-	var t trial.Result
+	var t trial.TrialResult
 	if err := p.Cluster.Call(ctx, member, pathRollback, ledger.Ask(p.Records, up), &t); err != nil {
 		return nil, "", err
 	}
@@ -74,7 +74,7 @@ func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade)
 
 // rollbackNote describes the result of the trial run of the previous binary, whose version is from. If no
 // command was replayed, the run has only read the records.
-func rollbackNote(t trial.Result, from string) string {
+func rollbackNote(t trial.TrialResult, from string) string {
 	if t.Replayed == 0 && t.Note != "" {
 		return fmt.Sprintf("the previous binary (%s) reads its records; whether it applies new commands identically is not proven, %s", from, t.Scope())
 	}

@@ -15,7 +15,7 @@ import (
 // pathShapes asks a member for the types of its API responses.
 const pathShapes = "/upgrade/shapes"
 
-func (p *Prover) answerShapes(ctx context.Context, _ json.RawMessage) (any, error) {
+func (p *Canary) answerShapes(ctx context.Context, _ json.RawMessage) (any, error) {
 	if p.Shapes == nil {
 		return map[string]string{}, nil
 	}
@@ -24,7 +24,7 @@ func (p *Prover) answerShapes(ctx context.Context, _ json.RawMessage) (any, erro
 
 // compareShapes returns findings for the API fields of the previous version that member lacks or returns with
 // another type. New fields are fine. compared is false if no member runs the previous version.
-func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member string) (findings []string, compared bool, err error) {
+func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, member string) (findings []string, compared bool, err error) {
 	older := p.older(on, member)
 	if p.Shapes == nil || older == "" {
 		return nil, false, nil
@@ -50,7 +50,7 @@ func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member st
 }
 
 // older returns a member that runs a different image than the canary, preferably this one, or "".
-func (p *Prover) older(on ledger.Picture, canary string) string {
+func (p *Canary) older(on ledger.Picture, canary string) string {
 	for _, id := range append([]string{p.Self.ID}, readers(on, canary)...) {
 		if m, known := on.Members[id]; known && m.Image != on.Members[canary].Image {
 			return id

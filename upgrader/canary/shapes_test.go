@@ -51,7 +51,7 @@ func empty(s map[string]string) { maps.DeleteFunc(s, func(string, string) bool {
 
 // apis holds each member's API response types.
 type apis struct {
-	Cluster
+	CanaryCluster
 	shapes map[string]map[string]string
 }
 
@@ -63,7 +63,7 @@ func (a apis) Call(_ context.Context, member, _ string, _, out any) error {
 // The canary may become the leader and test itself. Its API must still be compared with an older member's.
 func TestCompareShapes_CanaryLeads(t *testing.T) {
 	before, after := map[string]string{"/info.version": "string"}, map[string]string{}
-	p := &Prover{Config{Self: model.Member{ID: "2", Image: "new"}, Cluster: apis{shapes: map[string]map[string]string{"1": before, "2": after}},
+	p := &Canary{CanaryConfig{Self: model.Member{ID: "2", Image: "new"}, Cluster: apis{shapes: map[string]map[string]string{"1": before, "2": after}},
 		Shapes: func(context.Context) (map[string]string, error) { return after, nil }}}
 	on := ledger.Picture{Members: map[string]model.Member{"2": {Name: "n2", Version: "1.1.0", Image: "new"}},
 		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "2", Step: model.StepDone}}}}

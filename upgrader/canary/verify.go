@@ -13,7 +13,7 @@ import (
 const verifyLimit = 10 * time.Second
 
 // Verify performs a write and a consistent read through this member, and records the success.
-func (p *Prover) Verify(ctx context.Context, up *model.Upgrade) error {
+func (p *Canary) Verify(ctx context.Context, up *model.Upgrade) error {
 	ctx, cancel := context.WithTimeout(ctx, verifyLimit)
 	defer cancel()
 	if err := p.propose(ctx, fsm.OpProbe, fsm.Probe{Member: p.Self.ID}); err != nil {

@@ -19,19 +19,19 @@ const (
 )
 
 // Write writes the canary record through a member.
-func (p *Prover) Write(ctx context.Context, member string, c model.Canary) error {
+func (p *Canary) Write(ctx context.Context, member string, c model.Canary) error {
 	return p.ask(ctx, member, pathWrite, c, nil)
 }
 
 // Read reads the last canary record through a member, with a consistent read.
-func (p *Prover) Read(ctx context.Context, member string) (c model.Canary, err error) {
+func (p *Canary) Read(ctx context.Context, member string) (c model.Canary, err error) {
 	err = p.ask(ctx, member, pathRead, struct{}{}, &c)
 	return c, err
 }
 
 // writeThrough writes through member and reads through another one. The write counts as lost only if the
 // read returns the previous value. Any other value may come from a former leader's later write.
-func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member string) (findings []string, err error) {
+func (p *Canary) writeThrough(ctx context.Context, on ledger.Picture, member string) (findings []string, err error) {
 	c, through := model.Canary{Member: member, Nonce: rand.Text()}, on.Members[member].Name
 	_, before, err := p.readElsewhere(ctx, on, member)
 	if err != nil {
@@ -54,7 +54,7 @@ func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member str
 }
 
 // readElsewhere reads through the other member that answers first, or through the canary if it is alone.
-func (p *Prover) readElsewhere(ctx context.Context, on ledger.Picture, canary string) (reader string, c model.Canary, err error) {
+func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, canary string) (reader string, c model.Canary, err error) {
 	type answer struct {
 		from string
 		read model.Canary
@@ -108,7 +108,7 @@ func readers(on ledger.Picture, canary string) (ids []string) {
 	return ids
 }
 
-func (p *Prover) answerWrite(ctx context.Context, in json.RawMessage) (any, error) {
+func (p *Canary) answerWrite(ctx context.Context, in json.RawMessage) (any, error) {
 	var c model.Canary
 	if err := json.Unmarshal(in, &c); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
@@ -120,7 +120,7 @@ func (p *Prover) answerWrite(ctx context.Context, in json.RawMessage) (any, erro
 	return struct{}{}, err
 }
 
-func (p *Prover) answerRead(ctx context.Context, _ json.RawMessage) (any, error) {
+func (p *Canary) answerRead(ctx context.Context, _ json.RawMessage) (any, error) {
 	if err := p.Cluster.ReadIndex(ctx); err != nil {
 		return nil, err
 	}

@@ -14,12 +14,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Config holds an Examiner's dependencies.
-type Config struct {
+// CandidateConfig holds an Examiner's dependencies.
+type CandidateConfig struct {
 	Self    model.Member
 	DataDir string
 	Own     *binary.Own // the running binary
-	Trials  *trial.Runner
+	Trials  *trial.TrialRunner
 	Cluster ledger.Proposer
 
 	// Package opens this member's copy of a package.
@@ -32,14 +32,14 @@ type Config struct {
 
 // Examiner extracts and tests the binary that will replace the running one.
 type Examiner struct {
-	Config
+	CandidateConfig
 	// checked is the result of the last trial run of Check. If it is not committed in time, it is proposed again without
 	// another trial run, which would keep a busy cluster from recovering.
 	checked fsm.UpgradeChecked
 }
 
-// New returns an Examiner.
-func New(c Config) *Examiner { return &Examiner{Config: c} }
+// NewExaminer returns an Examiner.
+func NewExaminer(c CandidateConfig) *Examiner { return &Examiner{CandidateConfig: c} }
 
 // KeepCopy keeps a copy of the records as of an upgrade's staging, as the starting point of its trial runs.
 // The copy is removed when the upgrade is completed or deleted.
@@ -107,16 +107,16 @@ func (e *Examiner) untouched(up *model.Upgrade) bool {
 }
 
 // Try does the trial run of an upgrade's binary on this member, without recording the result.
-func (e *Examiner) Try(ctx context.Context, up *model.Upgrade) trial.Result {
+func (e *Examiner) Try(ctx context.Context, up *model.Upgrade) trial.TrialResult {
 	return e.tryUpgrade(ctx, up, false)
 }
 
-func (e *Examiner) tryUpgrade(ctx context.Context, up *model.Upgrade, agreed bool) trial.Result {
+func (e *Examiner) tryUpgrade(ctx context.Context, up *model.Upgrade, agreed bool) trial.TrialResult {
 	if up.Archive.MislabelledOn(e.Self) {
-		return trial.Result{Findings: []string{rollout.Mislabel(e.Self, up.Archive)}}
+		return trial.TrialResult{Findings: []string{rollout.Mislabel(e.Self, up.Archive)}}
 	}
 	if up.Archive.RunsOn(e.Self) {
-		return trial.Result{Note: "it runs this version already"}
+		return trial.TrialResult{Note: "it runs this version already"}
 	}
 	x := trial.Executable{Version: up.Archive.Version, Image: up.Archive.Images[e.Self.Platform], Agreed: agreed} // Extract verifies it
 	return e.try(ctx, x, up.ID, func() (string, error) { return e.Extract(ctx, up.Archive) })
@@ -124,17 +124,17 @@ func (e *Examiner) tryUpgrade(ctx context.Context, up *model.Upgrade, agreed boo
 
 // TryExecutable returns the reasons why a binary cannot take over. If the prerequisites of a swap hold, it
 // calls layOut to put a binary of this version on disk, and does its trial run.
-func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result {
+func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.TrialResult {
 	return e.try(ctx, trial.Executable{Version: version}, upgrade, layOut)
 }
 
-func (e *Examiner) try(ctx context.Context, x trial.Executable, upgrade string, layOut func() (path string, err error)) trial.Result {
+func (e *Examiner) try(ctx context.Context, x trial.Executable, upgrade string, layOut func() (path string, err error)) trial.TrialResult {
 	if found := e.Prerequisites(ctx); len(found) > 0 {
-		return trial.Result{Findings: found}
+		return trial.TrialResult{Findings: found}
 	}
 	next, err := layOut()
 	if err != nil {
-		return trial.Result{Findings: []string{err.Error()}}
+		return trial.TrialResult{Findings: []string{err.Error()}}
 	}
 	x.Path = next
 	t, err := e.Trials.Run(ctx, x, upgrade)

@@ -7,7 +7,7 @@ import (
 )
 
 func TestReplay_SkippedOnlyInFirstRunWithSameBinary(t *testing.T) {
-	e := New(Config{Self: model.Member{ID: "n1", Image: "old"}})
+	e := NewExaminer(CandidateConfig{Self: model.Member{ID: "n1", Image: "old"}})
 	for name, one := range map[string]struct {
 		runs int
 		row  model.Progress

@@ -19,7 +19,7 @@ func (l *leaderless) Propose(_ context.Context, c fsm.Command) (fsm.Answer, erro
 
 func TestCheck_OneTrialRunPerRun(t *testing.T) {
 	cluster := &leaderless{}
-	e := New(Config{Self: model.Member{ID: "n1", Image: "new", Version: "1.1.0"}, Cluster: cluster})
+	e := NewExaminer(CandidateConfig{Self: model.Member{ID: "n1", Image: "new", Version: "1.1.0"}, Cluster: cluster})
 	for _, step := range []struct {
 		run      int
 		version  string // a trial run fails unless this is the member's

@@ -76,10 +76,10 @@ func (r *Releases) ask(ctx context.Context, member string) (o Offer, err error) 
 const downloadIdleLimit = 2 * time.Minute
 
 // Take downloads a peer's binary and writes it beside the installed one.
-func (r *Releases) Take(ctx context.Context, peer, image string) (path string, err error) {
-	ctx, deadline := progress.Within(ctx, downloadIdleLimit)
+func (r *Releases) Take(ctx context.Context, member, image string) (path string, err error) {
+	ctx, deadline := progress.WithIdleLimit(ctx, downloadIdleLimit)
 	defer deadline.Stop()
-	body, _, err := r.Peers.Fetch(ctx, peer, pathBinary, struct{}{})
+	body, _, err := r.Peers.Fetch(ctx, member, pathBinary, struct{}{})
 	if err != nil {
 		return "", fmt.Errorf("fetch the release: %w", err)
 	}

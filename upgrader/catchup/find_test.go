@@ -19,7 +19,7 @@ import (
 
 // offeringPeers are other members, each with the release that it offers.
 type offeringPeers struct {
-	Peers
+	CatchupPeers
 	offers map[string]Offer
 }
 
@@ -36,7 +36,7 @@ func (f offeringPeers) Call(_ context.Context, member, path string, _, out any) 
 func newOffer(t *testing.T, version, key string) Offer {
 	t.Helper()
 	bin := t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.Text("theseusd", version)), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.StampText("theseusd", version)), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	r := staging.Recipe{Version: version, Bins: map[string]string{"linux/amd64": bin}}
@@ -99,7 +99,7 @@ func TestFind_RequiresTrustedKey(t *testing.T) {
 		"of a version from before":      {newOffer(t, "0.9.0", ours), "not newer"},
 		"that is empty":                 {Offer{}, "not on linux/amd64"},
 	} {
-		r := &Releases{Config: Config{Trust: func() (staging.Trust, error) { return trust, nil }, Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"},
+		r := &Releases{CatchupConfig: CatchupConfig{Trust: func() (staging.Trust, error) { return trust, nil }, Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"},
 			Peers: offeringPeers{offers: map[string]Offer{"a": c.offer}}}}
 		members := map[string]model.Member{"me": {ID: "me"}, "a": {ID: "a", Name: "a"}}
 		if _, _, err := r.Find(t.Context(), ledger.Picture{Members: members}); err == nil || !strings.Contains(err.Error(), c.word) {
@@ -114,7 +114,7 @@ func TestFind_RequiresTrustedKey(t *testing.T) {
 }
 
 func TestFind_NoOtherMember(t *testing.T) {
-	r := &Releases{Config: Config{Self: model.Member{ID: "n1"}}}
+	r := &Releases{CatchupConfig: CatchupConfig{Self: model.Member{ID: "n1"}}}
 	_, _, err := r.Find(t.Context(), ledger.Picture{Members: map[string]model.Member{"n1": {}}})
 	if err == nil || err.Error() != "there is no other member to copy a release from" {
 		t.Errorf("%v", err)
@@ -122,7 +122,7 @@ func TestFind_NoOtherMember(t *testing.T) {
 }
 
 // hungPeer accepts requests and never responds, like a stopped process.
-type hungPeer struct{ Peers }
+type hungPeer struct{ CatchupPeers }
 
 func (hungPeer) Call(ctx context.Context, _, _ string, _, _ any) error {
 	<-ctx.Done()
@@ -132,7 +132,7 @@ func (hungPeer) Call(ctx context.Context, _, _ string, _, _ any) error {
 // The lagging member's main loop waits for Claim, so it needs a timeout.
 func TestClaim_TimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &Releases{Config: Config{Peers: hungPeer{}}}
+		r := &Releases{CatchupConfig: CatchupConfig{Peers: hungPeer{}}}
 		if _, err := r.Claim(t.Context(), "n2", Offer{}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v", err)
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Store is this member's stopped store.
-type Store interface {
+// CatchupStore is this member's stopped store.
+type CatchupStore interface {
 	// Replaced reports whether the member must discard its records and copy the others'.
 	Replaced() bool
 	// AwaitsPerson reports whether only an operator can recover the member.
@@ -23,8 +23,8 @@ type Store interface {
 	DiskRecovered() error
 }
 
-// Exchange restarts this process or swaps its binary. Restart and Swap return only on failure.
-type Exchange interface {
+// CatchupExchange restarts this process or swaps its binary. Restart and Swap return only on failure.
+type CatchupExchange interface {
 	Restart(ctx context.Context) error
 	// Arm prepares Swap for the extracted binary with this image.
 	Arm(upgrade string, attempt int, image string, deadline time.Duration) error
@@ -35,14 +35,14 @@ type Exchange interface {
 
 // Follower recovers a member whose store has stopped. It is not safe for concurrent use.
 type Follower struct {
-	Store    Store
+	Store    CatchupStore
 	Releases *Releases
-	Exchange Exchange
+	Exchange CatchupExchange
 	// SkipWithOthers makes the next start skip the entry that stopped the store, if a majority of the others
 	// has skipped it.
 	SkipWithOthers func(context.Context) (bool, error)
 	// TryExecutable calls layOut to put a binary of this version on disk, and does its trial run.
-	TryExecutable func(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result
+	TryExecutable func(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.TrialResult
 	// CheckSettings, if set, returns an error if the next binary must not start with the current settings.
 	CheckSettings func() error
 	// Busy is called before a slow step: a download and a trial run.
@@ -74,7 +74,7 @@ func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
 	if err != nil {
 		return err
 	}
-	switch table.Decide(rows(), s) {
+	switch table.Decide(catchupRows(), s) {
 	case resync:
 		f.Log.Warn("restarting to copy the records of the other members")
 		return f.Exchange.Restart(ctx)
@@ -95,8 +95,8 @@ func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
 // minFreeSpace is the number of bytes that must be free before a member restarts after a full disk.
 const minFreeSpace = 16 << 20
 
-func (f *Follower) observe(ctx context.Context) (s situation, err error) {
-	s = situation{replaced: f.Store.Replaced(), operator: f.Store.AwaitsPerson(), disk: f.Store.DiskRecovered() == nil}
+func (f *Follower) observe(ctx context.Context) (s catchupSituation, err error) {
+	s = catchupSituation{replaced: f.Store.Replaced(), operator: f.Store.AwaitsPerson(), disk: f.Store.DiskRecovered() == nil}
 	if found := binary.Room(f.Releases.DataDir, minFreeSpace); found != nil {
 		s.full = found.String()
 	}

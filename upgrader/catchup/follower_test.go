@@ -16,13 +16,13 @@ import (
 )
 
 // stopped is a store that has stopped at data that only a later version can read.
-type stopped struct{ Store }
+type stopped struct{ CatchupStore }
 
 func (stopped) Replaced() bool       { return false }
 func (stopped) AwaitsPerson() bool   { return false }
 func (stopped) DiskRecovered() error { return context.Canceled }
 
-type exchange struct{ Exchange }
+type exchange struct{ CatchupExchange }
 
 func (exchange) PutBack(string) (string, bool) { return "", false }
 
@@ -41,9 +41,9 @@ func TestStoppedStore_TrialRunNotRepeated(t *testing.T) {
 			tests := 0
 			f := &Follower{Store: stopped{}, Exchange: exchange{}, Log: slog.New(slog.DiscardHandler), Busy: func() {},
 				SkipWithOthers: func(context.Context) (bool, error) { return false, nil },
-				Releases: &Releases{Config: Config{Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"}, Peers: offeringPeers{offers: map[string]Offer{"a": good}},
+				Releases: &Releases{CatchupConfig: CatchupConfig{Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"}, Peers: offeringPeers{offers: map[string]Offer{"a": good}},
 					Trust: func() (staging.Trust, error) { return staging.Trust{AllowUnsigned: true}, nil }}},
-				TryExecutable: func(context.Context, string, string, func() (string, error)) (r trial.Result) {
+				TryExecutable: func(context.Context, string, string, func() (string, error)) (r trial.TrialResult) {
 					tests++
 					<-time.After(time.Minute)
 					if one.finding != "" {

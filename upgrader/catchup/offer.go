@@ -42,8 +42,8 @@ type Offer struct {
 	Proof    staging.Proof `json:"proof"`
 }
 
-// Peers sends and handles member-to-member requests.
-type Peers interface {
+// CatchupPeers sends and handles member-to-member requests.
+type CatchupPeers interface {
 	Call(ctx context.Context, member, path string, in, out any) error
 	// Fetch requests a streamed response. The caller closes the body.
 	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
@@ -51,10 +51,10 @@ type Peers interface {
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Config holds the dependencies of Releases.
-type Config struct {
+// CatchupConfig holds the dependencies of Releases.
+type CatchupConfig struct {
 	Ledger  ledger.Ledger
-	Peers   Peers
+	Peers   CatchupPeers
 	Self    model.Member
 	Trust   func() (staging.Trust, error) // the currently trusted keys
 	DataDir string
@@ -66,13 +66,13 @@ type Config struct {
 
 // Releases exchanges releases between members.
 type Releases struct {
-	Config
+	CatchupConfig
 	proofSaved bool // proofFile matches the running image
 }
 
-// New returns a Releases and registers its member-to-member handlers.
-func New(c Config) *Releases {
-	r := &Releases{Config: c}
+// NewReleases returns a Releases and registers its member-to-member handlers.
+func NewReleases(c CatchupConfig) *Releases {
+	r := &Releases{CatchupConfig: c}
 	c.Peers.Handle(pathRelease, r.handleRelease)
 	c.Peers.HandleStream(pathBinary, r.handleBinary)
 	c.Peers.Handle(pathLate, r.handleLateClaim)

@@ -2,8 +2,8 @@ package catchup
 
 import "github.com/theseusd/theseus/upgrader/table"
 
-// situation describes why this member's store has stopped.
-type situation struct {
+// catchupSituation describes why this member's store has stopped.
+type catchupSituation struct {
 	replaced bool   // the member must discard its records and copy the others'
 	operator bool   // only an operator can repair it
 	disk     bool   // a disk error stopped it, and the disk accepts writes again
@@ -23,8 +23,8 @@ const (
 	takeRelease     action = "copy the release that another member runs, test it, and switch to it"
 )
 
-func rows() []table.Row[situation, action] {
-	return []table.Row[situation, action]{
+func catchupRows() []table.Row[catchupSituation, action] {
+	return []table.Row[catchupSituation, action]{
 		table.When("every member", "the other members have replaced its records, or outvoted it", outvoted, resync),
 		table.When("every member", "its records are damaged, or a resync has not helped", needsOperator, waitForOperator),
 		table.When("every member", "a disk failure stopped it, the disk accepts writes again, and less than 16 MiB are free", diskStillFull, waitForSpace),
@@ -35,22 +35,22 @@ func rows() []table.Row[situation, action] {
 }
 
 // outvoted reports whether the member's records have diverged from the cluster's history.
-func outvoted(s situation) bool { return s.replaced }
+func outvoted(s catchupSituation) bool { return s.replaced }
 
 // needsOperator reports whether a retry would fail the same way in any version. The member's issues give the
 // remedy.
-func needsOperator(s situation) bool { return s.operator }
+func needsOperator(s catchupSituation) bool { return s.operator }
 
 // diskStillFull reports whether the disk is still full. A member that restarted now would stop again at once.
-func diskStillFull(s situation) bool { return s.disk && s.full != "" }
+func diskStillFull(s catchupSituation) bool { return s.disk && s.full != "" }
 
 // recovered reports whether the disk accepts writes again. A restart then reapplies the entry that could not
 // be written.
-func recovered(s situation) bool { return s.disk }
+func recovered(s catchupSituation) bool { return s.disk }
 
 // skipped reports whether an operator has told the cluster to skip the entry that stopped the store.
-func skipped(s situation) bool { return s.skipped }
+func skipped(s catchupSituation) bool { return s.skipped }
 
 // otherwise is the default case: the other members got past the entry that stopped this store, so their
 // version can read it.
-func otherwise(situation) bool { return true }
+func otherwise(catchupSituation) bool { return true }

@@ -8,11 +8,11 @@ import (
 )
 
 func TestTable_MatchesDocs(t *testing.T) {
-	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/catchup", table.Markdown(rows()))
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/catchup", table.Markdown(catchupRows()))
 }
 
-func TestTable_Decisions(t *testing.T) {
-	for s, want := range map[situation]action{
+func TestCatchupTable_Decisions(t *testing.T) {
+	for s, want := range map[catchupSituation]action{
 		{}:                              takeRelease,
 		{full: "too full"}:              takeRelease,
 		{skipped: true}:                 skipToo,
@@ -24,7 +24,7 @@ func TestTable_Decisions(t *testing.T) {
 		{replaced: true}:                resync,
 		{replaced: true, full: "a bit"}: resync,
 	} {
-		if got := table.Decide(rows(), s); got != want {
+		if got := table.Decide(catchupRows(), s); got != want {
 			t.Errorf("%+v: %q, want %q", s, got, want)
 		}
 	}

@@ -25,7 +25,7 @@ func TestPreviousPackage_KeptWhileMigrationMayRun(t *testing.T) {
 		"completed, contract pending":            {brings: []model.Migration{move, drop}, migrated: []string{"move"}, completed: true, stays: true},
 		"completed, contract done":               {brings: []model.Migration{move, drop}, migrated: []string{"move", "drop"}, completed: true},
 	} {
-		c := &Cleaner{Config: Config{Receiving: new(upload.Receiver).Holds}}
+		c := &Cleaner{CleanupConfig: CleanupConfig{Receiving: new(upload.Receiver).Holds}}
 		p := ledger.Picture{
 			Upgrade: &model.Upgrade{ID: "next", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "next"}},
 			Release: &model.Upgrade{ID: "last", Phase: model.PhaseFinished, Completed: one.completed, Migrated: one.migrated,
@@ -42,7 +42,7 @@ func TestPreviousPackage_KeptWhileMigrationMayRun(t *testing.T) {
 
 // compacts records whether Compact was called.
 type compacts struct {
-	Cluster
+	CleanupCluster
 	done bool
 }
 
@@ -64,7 +64,7 @@ func TestCleanLog_NotDuringRestarts(t *testing.T) {
 	} {
 		one.up.ID = "u"
 		log := &compacts{}
-		c := New(Config{Cluster: log})
+		c := NewCleaner(CleanupConfig{Cluster: log})
 		if acted, err := c.cleanLog(t.Context(), ledger.Picture{Upgrade: &one.up}); err != nil || acted != one.want || log.done != one.want {
 			t.Errorf("%s, with a turn: %t: compacted: %t, %v", one.up.Phase, one.up.Turn != nil, log.done, err)
 		}

@@ -12,23 +12,23 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Store is this member's store.
-type Store interface {
+// CleanupStore is this member's store.
+type CleanupStore interface {
 	ledger.Records
 	Archives() (digests []string, err error)
 	DropArchive(digest string) error
 }
 
-// Cluster is the cluster access that a Cleaner needs.
-type Cluster interface {
+// CleanupCluster is the cluster access that a Cleaner needs.
+type CleanupCluster interface {
 	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
 	// Compact drops all but the last log entries, including the stubs of package chunks.
 	Compact(ctx context.Context, trailing uint64) error
 }
 
-// Process is the daemon's process.
-type Process interface {
+// CleanupProcess is the daemon's process.
+type CleanupProcess interface {
 	// Recover resumes normal service after a drain.
 	Recover()
 }
@@ -36,13 +36,13 @@ type Process interface {
 // Chore reconciles one resource with the record. It must be idempotent.
 type Chore func(context.Context, ledger.Picture) error
 
-// Config holds a Cleaner's dependencies.
-type Config struct {
+// CleanupConfig holds a Cleaner's dependencies.
+type CleanupConfig struct {
 	Self    model.Member
 	Own     *binary.Own // this member's binary
-	Store   Store
-	Cluster Cluster
-	Process Process
+	Store   CleanupStore
+	Cluster CleanupCluster
+	Process CleanupProcess
 
 	// Others are the chores of other packages that keep files.
 	Others []Chore
@@ -57,13 +57,13 @@ type Config struct {
 
 // Cleaner runs one member's chores. Only Dropped is safe for concurrent use.
 type Cleaner struct {
-	Config
+	CleanupConfig
 	compacted string // the upgrade whose chunks were compacted away
 	swept     string // the state of the records at the last sweep
 }
 
-// New returns a Cleaner.
-func New(c Config) *Cleaner { return &Cleaner{Config: c} }
+// NewCleaner returns a Cleaner.
+func NewCleaner(c CleanupConfig) *Cleaner { return &Cleaner{CleanupConfig: c} }
 
 // diskLimit is the time allowed for the chores; a disk may be slow.
 const diskLimit = 5 * time.Minute

@@ -43,7 +43,7 @@ func TestMatchCLI_Rollback(t *testing.T) {
 			}
 			p := ledger.Picture{Upgrade: sample.Rollout()}
 			p.Upgrade.Archive.CLIs = map[string]string{"linux/amd64": image}
-			c := &Cleaner{Config: Config{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
+			c := &Cleaner{CleanupConfig: CleanupConfig{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
 				Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old"}}}
 			open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(fresh)), nil }
 			if err := c.Own.CLI.Replace(context.Background(), image, p.Upgrade.ID, open); err != nil {
@@ -71,7 +71,7 @@ func TestMatchCLI_RollbackOfTwoUpgrades(t *testing.T) {
 		if err := os.WriteFile(path, []byte("the old CLI"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		c := &Cleaner{Config: Config{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
+		c := &Cleaner{CleanupConfig: CleanupConfig{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
 			Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old", Version: "1.0.0"}}}
 		p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}}
 		match := func() {
@@ -116,7 +116,7 @@ func TestMatchCLI_KeepsPrevious(t *testing.T) {
 	up := sample.Rollout()
 	sum := sha256.Sum256([]byte("the new CLI"))
 	up.Completed, up.Archive.CLIs = true, map[string]string{"linux/amd64": "sha256:" + hex.EncodeToString(sum[:])}
-	c := &Cleaner{Config: Config{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
+	c := &Cleaner{CleanupConfig: CleanupConfig{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
 		Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: up.Archive.Images["linux/amd64"], Version: up.Archive.Version}}}
 	open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("the new CLI")), nil }
 	if err := c.Own.CLI.Replace(t.Context(), up.Archive.CLIs["linux/amd64"], up.ID, open); err != nil {

@@ -52,7 +52,7 @@ func (c *Comparer) handleRecords(ctx context.Context, in json.RawMessage) (any, 
 			return nil, model.Problemf(model.Conflict, "digest the records at index %d: %w", q.Index, err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, Limit)
+	ctx, cancel := context.WithTimeout(ctx, CompareLimit)
 	defer cancel()
 	digest, err := c.digestAt(ctx, q.Index)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Records gives access to this member's records.
-type Records interface {
+// CompareRecords gives access to this member's records.
+type CompareRecords interface {
 	// Applied returns the last applied log index.
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
@@ -23,8 +23,8 @@ type Records interface {
 	DigestAt(index uint64) (digest string, known bool)
 }
 
-// Service controls whether this member serves.
-type Service interface {
+// CompareService controls whether this member serves.
+type CompareService interface {
 	// Fault returns why the member is out of service, or nil.
 	Fault() error
 	// Outvoted takes the member out of service because a majority has different records at index. again means
@@ -32,8 +32,8 @@ type Service interface {
 	Outvoted(index uint64, again bool)
 }
 
-// Cluster is the cluster access that a Comparer needs.
-type Cluster interface {
+// CompareCluster is the cluster access that a Comparer needs.
+type CompareCluster interface {
 	Leading() bool
 	Voters() []string
 	// Propose commits a command and returns when it is applied here.
@@ -44,12 +44,12 @@ type Cluster interface {
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Config holds a Comparer's dependencies.
-type Config struct {
+// CompareConfig holds a Comparer's dependencies.
+type CompareConfig struct {
 	Self    model.Member
-	Records Records
-	Service Service
-	Cluster Cluster
+	Records CompareRecords
+	Service CompareService
+	Cluster CompareCluster
 	Look    func() (ledger.Picture, error) // reads the current records
 	Log     *slog.Logger
 }
@@ -57,7 +57,7 @@ type Config struct {
 // Comparer compares the members' records. The leader does so periodically, not only during upgrades and
 // verification (rule S30). It writes to the log only when the members cannot otherwise agree on an index.
 type Comparer struct {
-	Config
+	CompareConfig
 	schedule  schedule
 	unmatched int // consecutive comparisons without a common index
 	outvoted  map[string]outvotes
@@ -66,9 +66,9 @@ type Comparer struct {
 	differ map[string]string // see Differ
 }
 
-// New returns a Comparer and registers its member-to-member handlers.
-func New(config Config) *Comparer {
-	c := &Comparer{Config: config, outvoted: map[string]outvotes{}}
+// NewComparer returns a Comparer and registers its member-to-member handlers.
+func NewComparer(config CompareConfig) *Comparer {
+	c := &Comparer{CompareConfig: config, outvoted: map[string]outvotes{}}
 	c.Cluster.Handle(pathDigest, c.handleDigest)
 	c.Cluster.Handle(pathRecords, c.handleRecords)
 	c.Cluster.Handle(pathCompared, c.handleResult)
@@ -133,7 +133,7 @@ const unmatchedLimit = 2
 
 // compare compares the records at an index. took is the time that this member's digest took.
 func (c *Comparer) compare(ctx context.Context, p ledger.Picture, index uint64) (r compared, took time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, Limit+askLimit)
+	ctx, cancel := context.WithTimeout(ctx, CompareLimit+askLimit)
 	defer cancel()
 	q := recordsRequest{Index: index, Marked: c.unmatched >= unmatchedLimit}
 	if q.Marked {

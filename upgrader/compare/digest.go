@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// Limit is the timeout for members to digest their records.
-	Limit = 30 * time.Second
+	// CompareLimit is the timeout for members to digest their records.
+	CompareLimit = 30 * time.Second
 	// askLimit is the timeout for other requests.
 	askLimit = 5 * time.Second
 	// askedAtOnce bounds the members that catch up with the log for a digest at the same time.
@@ -30,7 +30,7 @@ const (
 // Apart compares the records of the upgrade's members at one log index. It returns findings if they differ,
 // and an error if a member did not respond in time.
 func (c *Comparer) Apart(ctx context.Context, p ledger.Picture) (findings []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, Limit)
+	ctx, cancel := context.WithTimeout(ctx, CompareLimit)
 	defer cancel()
 	index, err := c.Mark(ctx)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // electorate is a Cluster that implements only Voters.
 type electorate struct {
-	Cluster
+	CompareCluster
 	voters []string
 }
 
@@ -37,7 +37,7 @@ func TestCompare_OnlyMinorityLeavesService(t *testing.T) {
 		for i := range voters {
 			e.voters = append(e.voters, fmt.Sprint("n", i))
 		}
-		c := &Comparer{Config: Config{Cluster: e}}
+		c := &Comparer{CompareConfig: CompareConfig{Cluster: e}}
 		r := c.judge(p, 1, digests)
 		stay, opinions := 0, map[string]bool{}
 		for _, id := range e.voters {

@@ -62,7 +62,7 @@ func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 		return nil // it may be staged for its migrations, and is never started; see rollout.OnlyMigrates
 	case a.RunsOn(m):
 		from, ahead = cluster, "it runs this build already, but the cluster cannot be upgraded to it: "
-	case policy.Same(m.Version, a.Version) && (ownBuild(p, a) || policy.Decide(cluster, a.Version, Rules(a)).Allowed):
+	case policy.Same(m.Version, a.Version) && (ownBuild(p, a) || policy.Decide(cluster, a.Version, VersionRules(a)).Allowed):
 		return nil // this package returns the member to the build that the others run
 	case p.RolledBack(m):
 		var image string
@@ -70,7 +70,7 @@ func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 			return nil // the cluster's own package restores the member's original binary
 		}
 	}
-	if v := policy.Decide(from, a.Version, Rules(a)); !v.Allowed {
+	if v := policy.Decide(from, a.Version, VersionRules(a)); !v.Allowed {
 		return errors.New(ahead + v.Reason)
 	}
 	return nil

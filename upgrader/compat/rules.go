@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// Rules returns the package's own version rules.
-func Rules(a model.Archive) policy.Options {
+// VersionRules returns the package's own version rules.
+func VersionRules(a model.Archive) policy.Options {
 	if a.Rules == nil {
 		return policy.Options{}
 	}
@@ -56,5 +56,5 @@ func lacks(p ledger.Picture, a model.Archive, m model.Migration) bool {
 	if a.Rules != nil {
 		version = cmp.Or(a.Rules.Migrations[m.Name], version)
 	}
-	return !migrated.Has(p.Migrations, m.Name, version)
+	return !migrated.HasMigrated(p.Migrations, m.Name, version)
 }

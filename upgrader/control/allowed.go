@@ -150,10 +150,10 @@ func startable(p ledger.Picture, voters []string) (changes, force bool) {
 	if start.InProgress(p) {
 		return false, false
 	}
-	o := start.Request{Options: start.Defaults()}
+	o := start.StartRequest{Options: start.DefaultOptions()}
 	for _, force := range []bool{false, true} {
 		o.Options.Force = force
-		if _, found := start.Against(p, voters, o); preflight.Refuse(found) == nil {
+		if _, found := start.CheckAgainstRecords(p, voters, o); preflight.Refuse(found) == nil {
 			return true, force
 		}
 	}

@@ -137,7 +137,7 @@ func parseCompletion(body []byte) ([]string, error) {
 
 // behind returns the IDs of the members that lag behind.
 func behind(p ledger.Picture) (ids []string) {
-	up := pass.Shown(p.Upgrade)
+	up := pass.ShownPass(p.Upgrade)
 	for id, m := range p.Members {
 		if report.Lags(up, m) {
 			ids = append(ids, id)
@@ -150,7 +150,7 @@ func behind(p ledger.Picture) (ids []string) {
 // an error if any of them is missing from named.
 func completeWithout(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
-	up := pass.Shown(p.Upgrade)
+	up := pass.ShownPass(p.Upgrade)
 	for _, m := range p.Members {
 		lags := report.Lags(up, m)
 		switch {

@@ -18,19 +18,19 @@ import (
 // StartRestart starts a rolling restart of a service, with the run options in body, and returns the ID of the run. A restart
 // runs as an upgrade to the files that each host already has. It has no soak unless body asks for one.
 func (s *Service) StartRestart(ctx context.Context, service string, body []byte, by string) (id string, err error) {
-	o, err := start.Parse(body, time.Now())
+	o, err := start.ParseStart(body, time.Now())
 	if err != nil {
 		return "", err
 	}
 	check := func() (newrun.Draft, error) { return s.checkRestart(ctx, service, o, by) }
-	return newrun.Start(check, func(d newrun.Draft) error {
+	return newrun.StartDraft(check, func(d newrun.Draft) error {
 		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(d.Upgrade.Options.Probation))
-		note += start.Accepted(by, d.Findings)
+		note += start.AcceptedFindings(by, d.Findings)
 		return s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *d.Upgrade, Beside: d.Beside, Note: note})
 	})
 }
 
-func (s *Service) checkRestart(ctx context.Context, service string, o start.Request, by string) (newrun.Draft, error) {
+func (s *Service) checkRestart(ctx context.Context, service string, o start.StartRequest, by string) (newrun.Draft, error) {
 	p, err := s.look()
 	if err != nil {
 		return newrun.Draft{}, err
@@ -39,7 +39,7 @@ func (s *Service) checkRestart(ctx context.Context, service string, o start.Requ
 	if err != nil {
 		return newrun.Draft{}, err
 	}
-	return newrun.Check(ctx, s.Checker, p, archive, o, by)
+	return newrun.CheckDraft(ctx, s.Checker, p, archive, o, by)
 }
 
 // restartOf returns the archive of a restart. It lists every command that at least one host

@@ -20,9 +20,9 @@ type Cluster interface {
 	Voters() []string
 }
 
-// Checker runs the preflight checks.
-type Checker interface {
-	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
+// ControlChecker runs the preflight checks.
+type ControlChecker interface {
+	Obstacles(ctx context.Context, p ledger.Picture, o start.StartRequest, e readiness.Extent) (model.Options, []model.Finding, error)
 }
 
 // Data tells whether the migrations of the user data are complete.
@@ -41,7 +41,7 @@ type Config struct {
 	Self    model.Member
 	Records ledger.Records
 	Cluster Cluster
-	Checker Checker
+	Checker ControlChecker
 	Data    Data
 	Uploads Uploads
 	// Deleted waits until the unstaged package is deleted on this member.

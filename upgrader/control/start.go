@@ -20,7 +20,7 @@ import (
 // Start starts or schedules the staged upgrade, or retries a failed one, with the options in body.
 // During a running upgrade it changes nothing, and fails only if the options differ.
 func (s *Service) Start(ctx context.Context, body []byte, by string) error {
-	o, err := start.Parse(body, time.Now())
+	o, err := start.ParseStart(body, time.Now())
 	if err != nil {
 		return err
 	}
@@ -28,9 +28,9 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	later, extent := !o.At.IsZero() || !schedule.Open(o.Options, time.Now()), readiness.Quickly
+	later, extent := !o.At.IsZero() || !schedule.InWindow(o.Options, time.Now()), readiness.Quickly
 	if later {
-		extent = readiness.Records // the other checks run at the scheduled time
+		extent = readiness.OnlyRecords // the other checks run at the scheduled time
 	}
 	options, found, err := s.Checker.Obstacles(ctx, p, o, extent)
 	if err == nil {
@@ -56,7 +56,7 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	o, err := start.Again(p.Upgrade, body)
+	o, err := start.RequestAgain(p.Upgrade, body)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 // start proposes the start. accepted holds the findings that do not refuse it.
 func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, by string, accepted []model.Finding) error {
 	c := fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.RowsFor(p, o),
-		Note: start.Note(p, o, by) + start.Accepted(by, accepted)}
+		Note: start.FirstNote(p, o, by) + start.AcceptedFindings(by, accepted)}
 	if p.Cluster.Level >= fsm.WayBackLevel {
 		c.By = by
 	}
@@ -93,7 +93,7 @@ func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, 
 
 // afterLostRace handles a start that conflicted with a concurrent request. It returns no error if
 // that request was an equivalent start.
-func (s *Service) afterLostRace(before ledger.Picture, o start.Request) error {
+func (s *Service) afterLostRace(before ledger.Picture, o start.StartRequest) error {
 	p, err := s.look()
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (s *Service) afterLostRace(before ledger.Picture, o start.Request) error {
 	if !start.InProgress(p) {
 		return explainConflict(fsm.ErrConflict, "started")
 	}
-	_, found := start.Against(p, s.Cluster.Voters(), o)
+	_, found := start.CheckAgainstRecords(p, s.Cluster.Voters(), o)
 	return preflight.Refuse(found)
 }
 

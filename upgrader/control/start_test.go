@@ -58,7 +58,7 @@ func stagedFor(t *testing.T, members int, migrations ...model.Migration) (*Servi
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	checker := readiness.New(readiness.Config{Cluster: l, Records: s, Comparer: &compare.Comparer{Config: compare.Config{Cluster: l}}})
+	checker := readiness.NewChecker(readiness.ReadinessConfig{Cluster: l, Records: s, Comparer: &compare.Comparer{CompareConfig: compare.CompareConfig{Cluster: l}}})
 	return New(Config{Records: s, Cluster: l, Checker: checker}), l
 }
 
@@ -130,7 +130,7 @@ func (o *racingCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer,
 }
 
 func TestStart_LostRace(t *testing.T) {
-	another := fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: start.Defaults()})
+	another := fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: start.DefaultOptions()})
 	cleared := fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"})
 	for _, c := range []struct {
 		name, body string

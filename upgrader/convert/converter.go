@@ -17,24 +17,24 @@ import (
 // batch is the number of records converted per command.
 const batch = 500
 
-// Cluster is the cluster access that a Converter needs.
-type Cluster interface {
+// ConvertCluster is the cluster access that a Converter needs.
+type ConvertCluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Config holds a Converter's dependencies.
-type Config struct {
+// ConvertConfig holds a Converter's dependencies.
+type ConvertConfig struct {
 	Self    model.Member
 	Records ledger.Log
-	Cluster Cluster
+	Cluster ConvertCluster
 }
 
 // Converter updates the cluster's protocol level and record formats while this member is the leader.
-type Converter struct{ Config }
+type Converter struct{ ConvertConfig }
 
-// New returns a Converter.
-func New(c Config) *Converter { return &Converter{c} }
+// NewConverter returns a Converter.
+func NewConverter(c ConvertConfig) *Converter { return &Converter{c} }
 
 // Convert performs the next conversion step, if one is due.
 func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, err error) {
@@ -46,7 +46,7 @@ func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, 
 	if err != nil {
 		return false, err
 	}
-	switch table.Decide(rows(), s) {
+	switch table.Decide(convertRows(), s) {
 	case raiseLevel:
 		return true, ledger.IgnoreConflict(c.propose(ctx, fsm.OpClusterLevel, fsm.ClusterLevel{Before: p.Cluster.Level, Level: fsm.Level}))
 	case makeJob:
@@ -56,7 +56,7 @@ func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, 
 }
 
 // observe reads only the data that the table needs, because it runs on every change of the records.
-func (c *Converter) observe(p ledger.Picture) (s situation, err error) {
+func (c *Converter) observe(p ledger.Picture) (s convertSituation, err error) {
 	if s.leading = c.Cluster.Leading(); !s.leading {
 		return s, nil
 	}

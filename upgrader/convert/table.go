@@ -5,8 +5,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// situation describes which conversions the cluster still needs.
-type situation struct {
+// convertSituation describes which conversions the cluster still needs.
+type convertSituation struct {
 	leading bool
 	level   int  // the protocol level on record
 	uniform bool // every member runs this build, and the cluster is at its version
@@ -22,8 +22,8 @@ const (
 	makeJob    action = "create the job `" + fsm.ConvertAction + "`"
 )
 
-func rows() []table.Row[situation, action] {
-	return []table.Row[situation, action]{
+func convertRows() []table.Row[convertSituation, action] {
+	return []table.Row[convertSituation, action]{
 		table.When("the leader", "the protocol level is below that of this build, and every member runs this build", levelDue, raiseLevel),
 		table.When("the leader", "records are in an older format, and no conversion job is waiting, running or failed", jobDue, makeJob),
 	}
@@ -31,8 +31,8 @@ func rows() []table.Row[situation, action] {
 
 // levelDue reports whether to raise the protocol level: an earlier build created the cluster, and every
 // member can now read this build's commands.
-func levelDue(s situation) bool { return s.leading && s.level < fsm.Level && s.uniform }
+func levelDue(s convertSituation) bool { return s.leading && s.level < fsm.Level && s.uniform }
 
 // jobDue reports whether to create a conversion job. A failed job is not replaced; like any job, it waits for
 // an operator.
-func jobDue(s situation) bool { return s.leading && s.left > 0 && !s.job }
+func jobDue(s convertSituation) bool { return s.leading && s.left > 0 && !s.job }

@@ -9,29 +9,29 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-func TestTable_Decisions(t *testing.T) {
+func TestConvertTable_Decisions(t *testing.T) {
 	for name, one := range map[string]struct {
-		s    situation
+		s    convertSituation
 		want action
 	}{
-		"nothing is left":                     {situation{leading: true, level: fsm.Level, uniform: true}, ""},
-		"an earlier level":                    {situation{leading: true, level: fsm.Level - 1, uniform: true}, raiseLevel},
-		"an earlier level, another leads":     {situation{level: fsm.Level - 1, uniform: true}, ""},
-		"an earlier level, one is behind":     {situation{leading: true, level: fsm.Level - 1}, ""},
-		"records in an earlier form":          {situation{leading: true, level: fsm.Level, left: 1}, makeJob},
-		"the same, another leads":             {situation{level: fsm.Level, left: 1}, ""},
-		"the same, and a job is on record":    {situation{leading: true, level: fsm.Level, left: 1, job: true}, ""},
-		"both due: the level comes first":     {situation{leading: true, level: fsm.Level - 1, uniform: true, left: 1}, raiseLevel},
-		"a job is on record, and all is done": {situation{leading: true, level: fsm.Level, job: true}, ""},
+		"nothing is left":                     {convertSituation{leading: true, level: fsm.Level, uniform: true}, ""},
+		"an earlier level":                    {convertSituation{leading: true, level: fsm.Level - 1, uniform: true}, raiseLevel},
+		"an earlier level, another leads":     {convertSituation{level: fsm.Level - 1, uniform: true}, ""},
+		"an earlier level, one is behind":     {convertSituation{leading: true, level: fsm.Level - 1}, ""},
+		"records in an earlier form":          {convertSituation{leading: true, level: fsm.Level, left: 1}, makeJob},
+		"the same, another leads":             {convertSituation{level: fsm.Level, left: 1}, ""},
+		"the same, and a job is on record":    {convertSituation{leading: true, level: fsm.Level, left: 1, job: true}, ""},
+		"both due: the level comes first":     {convertSituation{leading: true, level: fsm.Level - 1, uniform: true, left: 1}, raiseLevel},
+		"a job is on record, and all is done": {convertSituation{leading: true, level: fsm.Level, job: true}, ""},
 	} {
-		if got := table.Decide(rows(), one.s); got != one.want {
+		if got := table.Decide(convertRows(), one.s); got != one.want {
 			t.Errorf("%s: %q, want %q", name, got, one.want)
 		}
 	}
 }
 
 func TestUniform_TrueIfAllMembersRunThisBuild(t *testing.T) {
-	c := New(Config{Self: model.Member{Version: "1.1.0", Image: "sha256:amd"}})
+	c := NewConverter(ConvertConfig{Self: model.Member{Version: "1.1.0", Image: "sha256:amd"}})
 	brought := &model.Upgrade{Completed: true, Archive: model.Archive{Images: map[string]string{"linux/arm64": "sha256:arm"}}}
 	member := func(image string) model.Member { return model.Member{Platform: "linux/arm64", Image: image} }
 	for name, one := range map[string]struct {

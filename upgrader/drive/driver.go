@@ -160,7 +160,7 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 	d.Busy(2 * actLimit)
 	switch a.Do {
 	case rollout.Survey:
-		d.Busy(peer.Limit + compare.Limit)
+		d.Busy(peer.Limit + compare.CompareLimit)
 		return d.survey(ctx, p, a.To)
 	case rollout.AskHealth:
 		err := d.askHealth(ctx, p, a.To)

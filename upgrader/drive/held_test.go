@@ -19,7 +19,7 @@ func TestWaitKey_HeldRun(t *testing.T) {
 	up := &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Bake: &model.Bake{},
 		Options: model.Options{First: []string{"n1"}},
 		Members: []model.Progress{{ID: "n1", Step: model.StepDone}, {ID: "n2", Step: model.StepWaiting}}}
-	p := ledger.Picture{Upgrade: up, Holds: hold.Record{Sources: []hold.Source{{Seen: hold.Seen{Error: "refused"}}}}}
+	p := ledger.Picture{Upgrade: up, Holds: hold.HoldRecord{Sources: []hold.AlertSource{{Seen: hold.AlertsSeen{Error: "refused"}}}}}
 	if got := d.waitKey(p); got != rollout.WaitKey(up, true) {
 		t.Errorf("in the bake: %q", got)
 	}

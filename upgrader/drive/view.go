@@ -141,7 +141,7 @@ type windowState struct {
 func (d *Driver) open(up *model.Upgrade) bool {
 	now := d.Now()
 	if d.window.text != up.Options.Window || d.window.second != now.Unix() {
-		d.window = windowState{up.Options.Window, now.Unix(), schedule.Open(up.Options, now)}
+		d.window = windowState{up.Options.Window, now.Unix(), schedule.InWindow(up.Options, now)}
 	}
 	return up.Options.Window == "" || d.window.open
 }

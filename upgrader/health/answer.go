@@ -11,42 +11,42 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Store is this member's store.
-type Store interface {
+// HealthStore is this member's store.
+type HealthStore interface {
 	Fault() error    // why the store has stopped, or nil
 	Applied() uint64 // the last applied log index
 }
 
-// Cluster is the cluster access that a Member needs.
-type Cluster interface {
+// HealthCluster is the cluster access that a Health needs.
+type HealthCluster interface {
 	// Unable returns the impaired members by id, each with a reason and remedy.
 	Unable() map[string]string
 	// Handle registers a member-to-member handler.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Config holds a Member's dependencies.
-type Config struct {
+// HealthConfig holds a Health's dependencies.
+type HealthConfig struct {
 	Self    model.Member
-	Store   Store
-	Cluster Cluster
-	Loop    *Loop
+	Store   HealthStore
+	Cluster HealthCluster
+	Loop    *LoopClock
 	// Posted returns an error while the post hook of this member's last turn is pending.
 	Posted func(context.Context) error
 }
 
-// Member reports this member's health. It is safe for concurrent use.
-type Member struct{ Config }
+// Health reports this member's health. It is safe for concurrent use.
+type Health struct{ HealthConfig }
 
-// New returns a Member and registers its member-to-member handler.
-func New(c Config) *Member {
-	m := &Member{c}
+// NewHealth returns a Health and registers its member-to-member handler.
+func NewHealth(c HealthConfig) *Health {
+	m := &Health{c}
 	c.Cluster.Handle(peer.PathHealth, func(ctx context.Context, _ json.RawMessage) (any, error) { return m.Health(ctx) })
 	return m
 }
 
 // Able returns an error if this member cannot take part in an upgrade now.
-func (m *Member) Able() error {
+func (m *Health) Able() error {
 	var stopped *store.StoppedError
 	if errors.As(m.Store.Fault(), &stopped) {
 		return model.Problemf(model.Unavailable, "%v; %s", stopped, stopped.Remedy())
@@ -65,7 +65,7 @@ const answerLimit = 4 * time.Second
 
 // Health returns this member's health, or an error if it is unhealthy. A member whose main loop does not
 // respond is unhealthy.
-func (m *Member) Health(ctx context.Context) (h peer.Health, err error) {
+func (m *Health) Health(ctx context.Context) (h peer.Health, err error) {
 	if err := m.Able(); err != nil {
 		return h, err
 	}

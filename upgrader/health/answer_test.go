@@ -12,14 +12,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// fakeNode is a working store in a cluster with the given impaired members.
-type fakeNode struct{ unable map[string]string }
+// fakeHealthNode is a working store in a cluster with the given impaired members.
+type fakeHealthNode struct{ unable map[string]string }
 
-func (fakeNode) Fault() error                { return nil }
-func (fakeNode) Applied() uint64             { return 7 }
-func (p fakeNode) Unable() map[string]string { return p.unable }
+func (fakeHealthNode) Fault() error                { return nil }
+func (fakeHealthNode) Applied() uint64             { return 7 }
+func (p fakeHealthNode) Unable() map[string]string { return p.unable }
 
-func (fakeNode) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
+func (fakeHealthNode) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
 
 // beats counts the heartbeats.
 type beats int
@@ -27,7 +27,7 @@ type beats int
 func (b *beats) Beat(time.Duration) { *b++ }
 
 // runLoop starts one iteration of the loop each time the loop is woken.
-func runLoop(t *testing.T, l *Loop) {
+func runLoop(t *testing.T, l *LoopClock) {
 	go func() {
 		for {
 			select {
@@ -42,8 +42,8 @@ func runLoop(t *testing.T, l *Loop) {
 
 func TestHealth_FollowsMainLoop(t *testing.T) {
 	heard := new(beats)
-	loop := NewLoop(heard)
-	m := New(Config{Self: model.Member{ID: "n1", Name: "n1", Boot: "b"}, Store: fakeNode{}, Cluster: fakeNode{}, Loop: loop, Posted: func(context.Context) error { return nil }})
+	loop := NewLoopClock(heard)
+	m := NewHealth(HealthConfig{Self: model.Member{ID: "n1", Name: "n1", Boot: "b"}, Store: fakeHealthNode{}, Cluster: fakeHealthNode{}, Loop: loop, Posted: func(context.Context) error { return nil }})
 
 	brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
@@ -66,14 +66,14 @@ func TestHealth_FollowsMainLoop(t *testing.T) {
 }
 
 func TestHealth_FailsIfHookPendingOrMemberImpaired(t *testing.T) {
-	loop := NewLoop(nil)
+	loop := NewLoopClock(nil)
 	pending := errors.New("the post hook has not run yet")
-	m := New(Config{Self: model.Member{ID: "n1"}, Store: fakeNode{}, Cluster: fakeNode{}, Loop: loop, Posted: func(context.Context) error { return pending }})
+	m := NewHealth(HealthConfig{Self: model.Member{ID: "n1"}, Store: fakeHealthNode{}, Cluster: fakeHealthNode{}, Loop: loop, Posted: func(context.Context) error { return pending }})
 	runLoop(t, loop)
 	if _, err := m.Health(t.Context()); !errors.Is(err, pending) {
 		t.Errorf("Health = %v, want the hook error", err)
 	}
-	m.Cluster = fakeNode{unable: map[string]string{"n1": "cannot write to its log"}}
+	m.Cluster = fakeHealthNode{unable: map[string]string{"n1": "cannot write to its log"}}
 	if err := m.Able(); err == nil || err.Error() != "it cannot write to its log" {
 		t.Errorf("Able = %v", err)
 	}
@@ -81,7 +81,7 @@ func TestHealth_FailsIfHookPendingOrMemberImpaired(t *testing.T) {
 
 func TestLoop_AnswersWithoutPolling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		loop, began := NewLoop(nil), time.Now()
+		loop, began := NewLoopClock(nil), time.Now()
 		runLoop(t, loop)
 		for range 3 {
 			if !loop.responds(t.Context()) || time.Since(began) != 0 {

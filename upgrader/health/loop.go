@@ -13,9 +13,9 @@ type Listener interface {
 	Beat(busy time.Duration)
 }
 
-// Loop tracks the liveness of the main loop. Only the loop calls Pass and Busy; the other methods are safe
+// LoopClock tracks the liveness of the main loop. Only the loop calls Pass and Busy; the other methods are safe
 // for concurrent use.
-type Loop struct {
+type LoopClock struct {
 	listener Listener // may be nil
 	created  time.Time
 	until    atomic.Int64  // stall deadline, in nanoseconds since created
@@ -25,16 +25,16 @@ type Loop struct {
 	next chan struct{} // closed when the next pass begins
 }
 
-// NewLoop returns a Loop that has not started.
-func NewLoop(l Listener) *Loop {
-	return &Loop{listener: l, created: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
+// NewLoopClock returns a Loop that has not started.
+func NewLoopClock(l Listener) *LoopClock {
+	return &LoopClock{listener: l, created: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
 }
 
 // SilentLimit is how long the loop may overrun the time that it announced with Busy.
 const SilentLimit = 5 * time.Second
 
 // Pass is called at the start of each iteration (pass) of the main loop.
-func (l *Loop) Pass() {
+func (l *LoopClock) Pass() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.next)
@@ -43,7 +43,7 @@ func (l *Loop) Pass() {
 
 // Busy records that the loop is alive and that its current step may take up to busy. Only the loop may call
 // it, because other goroutines keep running when it hangs.
-func (l *Loop) Busy(busy time.Duration) {
+func (l *LoopClock) Busy(busy time.Duration) {
 	l.until.Store(int64(time.Since(l.created) + busy + SilentLimit))
 	if l.listener != nil {
 		l.listener.Beat(busy)
@@ -51,16 +51,16 @@ func (l *Loop) Busy(busy time.Duration) {
 }
 
 // Stalled reports whether the loop is hung. The member may still serve, but cannot take part in an upgrade.
-func (l *Loop) Stalled() bool {
+func (l *LoopClock) Stalled() bool {
 	until := time.Duration(l.until.Load())
 	return until != 0 && time.Since(l.created) > until
 }
 
 // Woken returns a channel that the loop must wait on with its other events. It receives a value after Wake.
-func (l *Loop) Woken() <-chan struct{} { return l.wake }
+func (l *LoopClock) Woken() <-chan struct{} { return l.wake }
 
 // Wake makes the loop run another pass.
-func (l *Loop) Wake() {
+func (l *LoopClock) Wake() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
@@ -68,7 +68,7 @@ func (l *Loop) Wake() {
 }
 
 // responds reports whether the loop starts another pass before ctx is done.
-func (l *Loop) responds(ctx context.Context) bool {
+func (l *LoopClock) responds(ctx context.Context) bool {
 	l.mu.Lock()
 	next := l.next
 	l.mu.Unlock()

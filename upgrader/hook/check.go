@@ -14,7 +14,7 @@ import (
 )
 
 // Check returns a finding for each hook that cannot be executed.
-func (p Paths) Check() (found []model.Finding) {
+func (p HookPaths) Check() (found []model.Finding) {
 	for _, one := range []struct{ name, path string }{{"drain hook", p.Drain}, {"post hook", p.Post}} {
 		if one.path == "" {
 			continue

@@ -22,7 +22,7 @@ func TestCheck_Noexec(t *testing.T) {
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	found := Paths{Drain: path}.Check()
+	found := HookPaths{Drain: path}.Check()
 	if len(found) != 1 || !strings.Contains(found[0].What, "mounted with noexec") || !strings.Contains(found[0].Remedy, "remount") {
 		t.Errorf("findings: %+v", found)
 	}

@@ -26,7 +26,7 @@ type turn struct {
 }
 
 // turnOf returns this member's current turn.
-func (r *Runner) turnOf(up *model.Upgrade) turn {
+func (r *Hooks) turnOf(up *model.Upgrade) turn {
 	own := cmp.Or(up.TurnOf(r.Self.ID), up.Turn) // the turn of a restart names no member
 	t := turn{Upgrade: up.ID, Attempt: own.Attempt, From: r.Self.Version, To: up.Archive.Version}
 	if row := up.Member(r.Self.ID); up.Turn.Back && row != nil {
@@ -41,7 +41,7 @@ func (t turn) heldBy(p ledger.Picture, member string) bool {
 	return up != nil && up.ID == t.Upgrade && up.TurnOf(member) != nil && up.TurnOf(member).Attempt == t.Attempt
 }
 
-func (r *Runner) markPending(t turn) error {
+func (r *Hooks) markPending(t turn) error {
 	if r.Post == "" {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (r *Runner) markPending(t turn) error {
 }
 
 // pending returns the turn whose post hook is pending, if any.
-func (r *Runner) pending() (t turn, pending bool, err error) {
+func (r *Hooks) pending() (t turn, pending bool, err error) {
 	if r.Post == "" {
 		return t, false, nil
 	}
@@ -71,4 +71,4 @@ func (r *Runner) pending() (t turn, pending bool, err error) {
 }
 
 // clearPending records that the post hook has run.
-func (r *Runner) clearPending() error { return durable.Remove(filepath.Join(r.DataDir, pendingFile)) }
+func (r *Hooks) clearPending() error { return durable.Remove(filepath.Join(r.DataDir, pendingFile)) }

@@ -15,24 +15,24 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// Paths are the hook executables. "" disables a hook.
-type Paths struct {
+// HookPaths are the hook executables. "" disables a hook.
+type HookPaths struct {
 	Drain string // runs before the member stops accepting connections
 	Post  string // runs when the turn is over, however it ended
 }
 
-// Cluster is the cluster access that a Runner needs.
-type Cluster interface {
+// HookCluster is the cluster access that a Hooks needs.
+type HookCluster interface {
 	ledger.Proposer
 	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
 }
 
-// Config holds a Runner's dependencies.
-type Config struct {
-	Paths
+// HookConfig holds a Hooks's dependencies.
+type HookConfig struct {
+	HookPaths
 	Records ledger.Records
-	Cluster Cluster
+	Cluster HookCluster
 	Self    model.Member
 	DataDir string
 	// Rest returns the delay before the drain hook is retried in a new turn, after this many failures.
@@ -42,30 +42,30 @@ type Config struct {
 	Log  *slog.Logger
 }
 
-// Runner runs one member's hooks. Only Posted is safe for concurrent use.
-type Runner struct {
-	Config
+// Hooks runs one member's hooks. Only Posted is safe for concurrent use.
+type Hooks struct {
+	HookConfig
 	ledger  ledger.Ledger
 	drained turn   // the last turn for which the drain hook ran
 	lastErr string // so that a repeated error is logged once
 }
 
-// New returns a Runner.
-func New(c Config) *Runner {
-	return &Runner{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
+// NewHooks returns a Hooks.
+func NewHooks(c HookConfig) *Hooks {
+	return &Hooks{HookConfig: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
-// FailedError reports a hook's failure on one line.
-type FailedError struct{ cause error }
+// HookError reports a hook's failure on one line.
+type HookError struct{ cause error }
 
-func (e *FailedError) Error() string { return strings.Join(strings.Fields(e.cause.Error()), " ") }
+func (e *HookError) Error() string { return strings.Join(strings.Fields(e.cause.Error()), " ") }
 
-func (e *FailedError) Unwrap() error { return e.cause }
+func (e *HookError) Unwrap() error { return e.cause }
 
 // BeforeDrain runs the drain hook once per turn. It first marks the post hook as pending, so that the post
 // hook runs however the turn ends. If ran is true, time has passed and the caller must reread the record. A
-// hook failure is a *FailedError.
-func (r *Runner) BeforeDrain(ctx context.Context, up *model.Upgrade) (ran bool, err error) {
+// hook failure is a *HookError.
+func (r *Hooks) BeforeDrain(ctx context.Context, up *model.Upgrade) (ran bool, err error) {
 	t := r.turnOf(up)
 	if r.drained == t {
 		return false, nil
@@ -84,7 +84,7 @@ func (r *Runner) BeforeDrain(ctx context.Context, up *model.Upgrade) (ran bool, 
 		return true, ctx.Err()
 	}
 	if err != nil {
-		return true, &FailedError{err}
+		return true, &HookError{err}
 	}
 	r.drained = t
 	r.Log.Info("the drain hook has run", "hook", r.Drain, "upgrade", t.Upgrade, "attempt", t.Attempt)
@@ -96,7 +96,7 @@ const backoffMargin = 10 * time.Second
 
 // backoff waits before a retry, so that the drain hook's dependencies can recover. The drain has not begun,
 // so the member serves normally meanwhile.
-func (r *Runner) backoff(ctx context.Context, up *model.Upgrade) error {
+func (r *Hooks) backoff(ctx context.Context, up *model.Upgrade) error {
 	failures := 0
 	if row := up.Member(r.Self.ID); row != nil {
 		failures = row.Attempt - row.Before - 1
@@ -111,19 +111,19 @@ func (r *Runner) backoff(ctx context.Context, up *model.Upgrade) error {
 }
 
 // AfterTurn runs the pending post hook once the turn is over. After a crash the hook may run twice.
-func (r *Runner) AfterTurn(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+func (r *Hooks) AfterTurn(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	t, pending, err := r.pending()
 	if r.logOnce(err); err != nil {
 		return false, nil // an unreadable file must not block the loop
 	}
-	if table.Decide(rows(), situation{pending: pending, hasTurn: t.heldBy(p, r.Self.ID)}) == runPost {
+	if table.Decide(hookRows(), hookSituation{pending: pending, hasTurn: t.heldBy(p, r.Self.ID)}) == runPost {
 		return true, r.afterTurn(ctx, p.Cluster, t)
 	}
 	return false, nil
 }
 
 // afterTurn runs the post hook. A failure is recorded but has no other effect.
-func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) error {
+func (r *Hooks) afterTurn(ctx context.Context, cluster model.Cluster, t turn) error {
 	failure := r.run(ctx, "post", r.Post, t)
 	if ctx.Err() != nil {
 		return ctx.Err() // the next process runs it again
@@ -136,7 +136,7 @@ func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) e
 		return nil
 	}
 	r.Log.Warn("the post hook failed", "error", failure)
-	note := r.Self.Name + ": " + (&FailedError{failure}).Error()
+	note := r.Self.Name + ": " + (&HookError{failure}).Error()
 	op, body := fsm.UpgradeEvent{ID: t.Upgrade, Member: r.Self.ID, Note: note}.Command(cluster)
 	err := r.ledger.Propose(ctx, op, body)
 	if errors.Is(err, fsm.ErrNotFound) || errors.Is(err, fsm.ErrConflict) {
@@ -146,7 +146,7 @@ func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) e
 }
 
 // logOnce logs an error unless it equals the previous one. A nil error clears the previous one.
-func (r *Runner) logOnce(err error) {
+func (r *Hooks) logOnce(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -159,7 +159,7 @@ func (r *Runner) logOnce(err error) {
 
 // Posted returns an error while the post hook of a finished turn is pending, which holds back the next
 // member. It does a consistent read, because the local records may lag.
-func (r *Runner) Posted(ctx context.Context) error {
+func (r *Hooks) Posted(ctx context.Context) error {
 	t, pending, err := r.pending()
 	if err != nil || !pending {
 		return nil

@@ -35,9 +35,9 @@ func linesOf(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSpace(string(raw)), "\n")
 }
 
-// newRunner returns a Runner for n1, without a cluster.
-func newRunner(t *testing.T) *Runner {
-	return New(Config{DataDir: t.TempDir(), Self: model.Member{ID: "n1", Version: "1.1.0"},
+// newRunner returns a Hooks for n1, without a cluster.
+func newRunner(t *testing.T) *Hooks {
+	return NewHooks(HookConfig{DataDir: t.TempDir(), Self: model.Member{ID: "n1", Version: "1.1.0"},
 		Busy: func(time.Duration) {}, Log: slog.New(slog.DiscardHandler)})
 }
 
@@ -117,14 +117,14 @@ func TestCheck_UnrunnableHook(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, one := range []struct {
-		hooks Paths
+		hooks HookPaths
 		want  string
 	}{
-		{Paths{}, ""},
-		{Paths{Drain: good, Post: good}, ""},
-		{Paths{Drain: good + "-not"}, "drain hook: " + good + "-not: there is no such file"},
-		{Paths{Post: filepath.Dir(good)}, "post hook: " + filepath.Dir(good) + ": it is not a file"},
-		{Paths{Drain: good, Post: plain}, "post hook: " + plain + ": this process may not execute it"},
+		{HookPaths{}, ""},
+		{HookPaths{Drain: good, Post: good}, ""},
+		{HookPaths{Drain: good + "-not"}, "drain hook: " + good + "-not: there is no such file"},
+		{HookPaths{Post: filepath.Dir(good)}, "post hook: " + filepath.Dir(good) + ": it is not a file"},
+		{HookPaths{Drain: good, Post: plain}, "post hook: " + plain + ": this process may not execute it"},
 	} {
 		found := one.hooks.Check()
 		if one.want == "" && len(found) == 0 {

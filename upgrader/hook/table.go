@@ -2,8 +2,8 @@ package hook
 
 import "github.com/theseusd/theseus/upgrader/table"
 
-// situation is the state of the post hook.
-type situation struct {
+// hookSituation is the state of the post hook.
+type hookSituation struct {
 	pending bool // the post hook has not run for the current or last turn
 	hasTurn bool // the member still has that turn
 }
@@ -13,12 +13,12 @@ type action string
 
 const runPost action = "run the post hook, and note it if that fails"
 
-func rows() []table.Row[situation, action] {
-	return []table.Row[situation, action]{
+func hookRows() []table.Row[hookSituation, action] {
+	return []table.Row[hookSituation, action]{
 		table.When("every member", "its turn has ended, with any outcome, and the post hook has not run since", postDue, runPost),
 	}
 }
 
 // postDue reports whether to run the post hook. The hook is due even after a crash or a change of version, so
 // that a member taken out of a load balancer is always put back.
-func postDue(s situation) bool { return s.pending && !s.hasTurn }
+func postDue(s hookSituation) bool { return s.pending && !s.hasTurn }

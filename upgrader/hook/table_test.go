@@ -6,14 +6,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-func TestTable_Decisions(t *testing.T) {
-	for s, want := range map[situation]action{
+func TestHookTable_Decisions(t *testing.T) {
+	for s, want := range map[hookSituation]action{
 		{}:                              "",
 		{hasTurn: true}:                 "",
 		{pending: true, hasTurn: true}:  "",
 		{pending: true, hasTurn: false}: runPost,
 	} {
-		if got := table.Decide(rows(), s); got != want {
+		if got := table.Decide(hookRows(), s); got != want {
 			t.Errorf("%+v: %q, want %q", s, got, want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Connector returns a Config.Connect that verifies other members' APIs with the TLS configuration from
+// Connector returns a ImpactConfig.Connect that verifies other members' APIs with the TLS configuration from
 // tlsConfig.
 func Connector(tlsConfig func() (*tls.Config, error)) func(context.Context, model.Member) error {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {

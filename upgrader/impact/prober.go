@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Cluster is the cluster access that a Prober needs.
-type Cluster interface {
+// ImpactCluster is the cluster access that a Prober needs.
+type ImpactCluster interface {
 	ledger.Proposer
 	peer.Caller
 	// ReadIndex waits until the local store has every write committed before the call.
@@ -23,10 +23,10 @@ type Cluster interface {
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Config holds a Prober's dependencies.
-type Config struct {
+// ImpactConfig holds a Prober's dependencies.
+type ImpactConfig struct {
 	Self    model.Member
-	Cluster Cluster
+	Cluster ImpactCluster
 	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
 	// Capabilities returns the running binary's capabilities as text.
@@ -36,7 +36,7 @@ type Config struct {
 
 // Prober probes other members and writes the results to the upgrade record.
 type Prober struct {
-	Config
+	ImpactConfig
 	reporting sync.Mutex // held while a report is proposed
 
 	mu        sync.Mutex // guards the fields below
@@ -63,9 +63,9 @@ type lane struct {
 	failingSince time.Time // zero if the last probe succeeded
 }
 
-// New returns a Prober and registers its member-to-member handlers.
-func New(c Config) *Prober {
-	p := &Prober{Config: c, changed: make(chan struct{}), targets: map[string]*target{}}
+// NewProber returns a Prober and registers its member-to-member handlers.
+func NewProber(c ImpactConfig) *Prober {
+	p := &Prober{ImpactConfig: c, changed: make(chan struct{}), targets: map[string]*target{}}
 	c.Cluster.Handle(pathProbe, p.handleProbe)
 	c.Cluster.Handle(pathProbed, p.handleReportNow)
 	return p

@@ -110,7 +110,7 @@ func picture(up *model.Upgrade) ledger.Picture {
 func withProber(t *testing.T, f func(*fakePeers, *Prober)) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &fakePeers{hangs: map[string]time.Duration{}}
-		p := New(Config{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "cap_chown=ep" }, Log: slog.New(slog.DiscardHandler)})
+		p := NewProber(ImpactConfig{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "cap_chown=ep" }, Log: slog.New(slog.DiscardHandler)})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- p.Run(ctx) }()
@@ -361,7 +361,7 @@ func TestProber_BacksOff(t *testing.T) {
 func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var connects atomic.Int64
-		p := New(Config{Self: sample.Members()["n1"], Cluster: &fakePeers{}, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler),
+		p := NewProber(ImpactConfig{Self: sample.Members()["n1"], Cluster: &fakePeers{}, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler),
 			Connect: func(context.Context, model.Member) error { connects.Add(1); return nil }})
 		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
 		go p.Run(t.Context())
@@ -377,7 +377,7 @@ func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 func TestProber_DefersFirstReportAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &fakePeers{}
-		p := New(Config{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler)})
+		p := NewProber(ImpactConfig{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler)})
 		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
 		go p.Run(t.Context())
 		var early, later int

@@ -118,8 +118,8 @@ func (p *Prober) handleReportNow(ctx context.Context, _ json.RawMessage) (any, e
 	return struct{}{}, p.Report(ctx)
 }
 
-// Collect asks all members to report their results now. Members that do not respond are skipped.
-func Collect(ctx context.Context, c peer.Caller, members map[string]model.Member) {
+// CollectImpact asks all members to report their results now. Members that do not respond are skipped.
+func CollectImpact(ctx context.Context, c peer.Caller, members map[string]model.Member) {
 	peer.Everyone(ctx, members, func(ctx context.Context, m model.Member) []string {
 		if err := c.Call(ctx, m.ID, pathProbed, struct{}{}, nil); err != nil {
 			return []string{m.Name}

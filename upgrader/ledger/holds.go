@@ -25,7 +25,7 @@ func (p *Picture) readHolds(v *fsm.View) (err error) {
 }
 
 // HoldsOf returns the blackouts and the alerts on the hosts that wait for their turns in a run.
-func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []hold.Hold {
+func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []hold.RunHold {
 	if p.Holds.Empty() || up.Phase != model.PhaseRolling || up.Stop {
 		return nil
 	}
@@ -33,7 +33,7 @@ func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []hold.Hold {
 }
 
 // HoldsOnStart returns the blackouts and the alerts that p's run would meet if it were started with these options.
-func (p Picture) HoldsOnStart(o model.Options, at time.Time) []hold.Hold {
+func (p Picture) HoldsOnStart(o model.Options, at time.Time) []hold.RunHold {
 	if p.Holds.Empty() {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (p Picture) HoldsOnStart(o model.Options, at time.Time) []hold.Hold {
 }
 
 // DueHolds is like HoldsOf, without the hosts that wait for the first ones anyway.
-func (p Picture) DueHolds(up *model.Upgrade, now time.Time) (due []hold.Hold) {
+func (p Picture) DueHolds(up *model.Upgrade, now time.Time) (due []hold.RunHold) {
 	for _, h := range p.HoldsOf(up, now) {
 		baked := up.Bake != nil && (up.Bake.Over || up.Bake.Passed >= dispatch.BakeTime(up.Options))
 		if len(up.Options.First) > 0 && !baked {

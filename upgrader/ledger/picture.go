@@ -40,7 +40,7 @@ type Picture struct {
 	Restarting       string                  // see fsm.View.Restarting
 
 	// These fields are set from fsm.ServingLevel on.
-	Holds     hold.Record
+	Holds     hold.HoldRecord
 	Approving []model.PatchSchedule // the schedules that require approval
 
 	Migrations  model.MigrationRecord // set from fsm.DataLevel on

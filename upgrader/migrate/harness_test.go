@@ -106,7 +106,7 @@ func finished(t *testing.T, scripts map[string]string) (*testMember, *Runner) {
 		extra += "  - {name: " + name + ", phase: migrate}\n"
 	}
 	p := newTestMember(t, all...)
-	p.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.0")), 0o755))
+	p.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.0")), 0o755))
 	var archive bytes.Buffer
 	bins := map[string]string{platform(): dir}
 	p.do(staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: bins, Extra: []byte(extra), Migrations: bins}))

@@ -58,7 +58,7 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 // repeatPast returns the command that runs a migration of an unstaged upgrade, in the clusters that have its version
 // on every host.
 func repeatPast(p ledger.Picture, up *model.Upgrade, m model.Migration) (c fsm.JobMigrate, ok bool) {
-	job, _ := dataplan.Job(up, m, p.Members, p.ServiceData.Owed)
+	job, _ := dataplan.MigrationJob(up, m, p.Members, p.ServiceData.Owed)
 	if job == nil {
 		return c, false
 	}

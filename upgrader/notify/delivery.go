@@ -18,7 +18,7 @@ import (
 
 // deliver starts an attempt for each receiver with a pending message, unless it is busy or backing off. sleep
 // is the time until the next attempt is due.
-func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (sleep time.Duration) {
+func (s *Sender) deliver(ctx context.Context, box outbox.OutboxRecord, now time.Time) (sleep time.Duration) {
 	sleep = time.Hour
 	for _, r := range box.Receivers {
 		l := s.receivers[r.Name]
@@ -37,14 +37,14 @@ func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (sl
 		due := l.until
 		if d.Claimed != "" { // claimed by another leader, or by this one before a restart
 			began := s.since(fmt.Sprint(n.ID, r.Name, d.Attempts), now)
-			due = began.Add(cmp.Or(s.Patience, post.LimitFor(r)+peer.Limit))
+			due = began.Add(cmp.Or(s.Patience, post.PostLimitFor(r)+peer.Limit))
 		}
 		if left := due.Sub(now); left > 0 {
 			sleep = min(sleep, left)
 			continue
 		}
 		l.busy = true
-		a := outbox.Attempt{ID: n.ID, To: r.Name, Number: d.Attempts + 1, Member: s.Self.ID}
+		a := outbox.SendAttempt{ID: n.ID, To: r.Name, Number: d.Attempts + 1, Member: s.Self.ID}
 		go s.attempt(context.WithoutCancel(ctx), r, *n, a, l)
 	}
 	return sleep
@@ -53,7 +53,7 @@ func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (sl
 // next returns the receiver's pending message with the fewest attempts, so that a rejected message does not
 // block the others. The message that resolves a trouble is never sent before the one that announces it,
 // because a pager's incident would then stay open.
-func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.Delivery) {
+func (s *Sender) next(box outbox.OutboxRecord, to string) (next *model.Notice, of model.Delivery) {
 	pending := map[string]bool{} // by ID
 	for i, n := range box.Notices {
 		for _, d := range n.Deliveries {
@@ -70,13 +70,13 @@ func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.D
 }
 
 // attempt sends a message and records the result, even if the leader has changed meanwhile.
-func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a outbox.Attempt, l *receiverState) {
+func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a outbox.SendAttempt, l *receiverState) {
 	defer func() { s.ended <- r.Name }()
 	if err := s.ledger().Propose(ctx, fsm.OpNoticeClaim, a); err != nil {
 		l.until = time.Now().Add(errorDelay)
 		return // another member claimed it, or there is no leader
 	}
-	end := fsm.NoticeEnd{Attempt: a}
+	end := fsm.NoticeEnd{SendAttempt: a}
 	err := s.send(ctx, r, n)
 	if err != nil {
 		l.until = time.Now().Add(retryDelay(l.failures, err))

@@ -64,7 +64,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 }
 
 func revertedText(u *model.Upgrade, row model.Progress, member string) string {
-	one := *pass.Of(u, row.Service)
+	one := *pass.PassOf(u, row.Service)
 	one.Members, one.From = []model.Progress{row}, row.From
 	from, to := pass.Versions(&one)
 	return kind.Of(u).Reverted(row, member, to, from)

@@ -35,8 +35,8 @@ type Cluster interface {
 	Leadership() <-chan struct{}
 }
 
-// Poster sends one message to one receiver.
-type Poster interface {
+// Courier sends one message to one receiver.
+type Courier interface {
 	Send(ctx context.Context, r model.Receiver, n model.Notice) error
 }
 
@@ -50,7 +50,7 @@ type Config struct {
 	Self    model.Member
 	Records Records
 	Cluster Cluster
-	Poster  Poster
+	Poster  Courier
 	Hosts   Hosts // optional
 	// Patience is how long to wait for the result of an attempt that a leader has claimed, before retrying. 0
 	// means the longest time that an attempt can take.
@@ -227,7 +227,7 @@ func (s *Sender) since(what string, now time.Time) time.Time {
 	return s.seen[what]
 }
 
-func (s *Sender) snapshot() (p ledger.Picture, box outbox.Box, err error) {
+func (s *Sender) snapshot() (p ledger.Picture, box outbox.OutboxRecord, err error) {
 	err = s.Records.View(func(v *fsm.View) error {
 		if p, err = ledger.Read(v); err != nil {
 			return err

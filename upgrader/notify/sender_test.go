@@ -170,7 +170,7 @@ func newRecords(t *testing.T) *records {
 // member runs a Sender until end is called or the test ends.
 func (r *records) member(t *testing.T, name string, claimTimeout time.Duration) (p *testMember, end func()) {
 	p = &testMember{records: r, change: make(chan struct{}), polled: make(chan struct{})}
-	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: post.New(), Patience: claimTimeout, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: post.NewPoster(), Patience: claimTimeout, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = s.Run(ctx) }()
@@ -323,13 +323,13 @@ func TestIssue_UnreachableReceiver(t *testing.T) {
 
 // A chat service rejects one message as too long, and accepts the next.
 func TestIssue_RejectedMessage(t *testing.T) {
-	box := outbox.Box{Receivers: []model.Receiver{{Name: "ops"}}}
+	box := outbox.OutboxRecord{Receivers: []model.Receiver{{Name: "ops"}}}
 	for _, id := range []string{"long", "short"} {
 		box.Add(model.Notice{ID: id, At: "2026-12-22T00:00:00Z"})
-		box.Claim(outbox.Attempt{ID: id, To: "ops", Number: 1}, "")
+		box.Claim(outbox.SendAttempt{ID: id, To: "ops", Number: 1}, "")
 	}
-	box.End(outbox.Attempt{ID: "long", To: "ops", Number: 1}, "", "it answered 400 Bad Request", false)
-	box.End(outbox.Attempt{ID: "short", To: "ops", Number: 1}, "2026-12-22T00:00:01Z", "", false)
+	box.End(outbox.SendAttempt{ID: "long", To: "ops", Number: 1}, "", "it answered 400 Bad Request", false)
+	box.End(outbox.SendAttempt{ID: "short", To: "ops", Number: 1}, "2026-12-22T00:00:01Z", "", false)
 	s := statusOf(box, box.Receivers[0])
 	if s.Waiting != 1 || s.Received == "" || !strings.Contains(issueOf(s, time.Date(2026, 12, 22, 1, 0, 0, 0, time.UTC)), "it answered 400") {
 		t.Errorf("%+v", s)

@@ -30,8 +30,8 @@ func receivers(records ledger.Records) (all []model.ReceiverStatus, err error) {
 	return all, err
 }
 
-func statusOf(box outbox.Box, r model.Receiver) model.ReceiverStatus {
-	s := model.ReceiverStatus{Name: r.Name, Place: post.Place(r), Events: append([]string{}, r.Events...), Signed: r.Secret != ""}
+func statusOf(box outbox.OutboxRecord, r model.Receiver) model.ReceiverStatus {
+	s := model.ReceiverStatus{Name: r.Name, Place: post.ReceiverPlace(r), Events: append([]string{}, r.Events...), Signed: r.Secret != ""}
 	over := "" // why the last finished message was given up, if it was
 	for _, n := range box.Notices {
 		for _, d := range n.Deliveries {

@@ -26,9 +26,9 @@ const (
 // maxKnown is how many versions may be named for a plan.
 const maxKnown = 500
 
-// To returns the plan from the cluster version to version, using the staged package and the releases in
+// PlanTo returns the plan from the cluster version to version, using the staged package and the releases in
 // known. An empty version means the staged one. past holds the ended upgrades, newest first.
-func To(p ledger.Picture, past []model.Upgrade, version string, known []string) (model.Plan, error) {
+func PlanTo(p ledger.Picture, past []model.Upgrade, version string, known []string) (model.Plan, error) {
 	if version == "" {
 		if p.Upgrade == nil {
 			return model.Plan{}, report.RefuseAbsent(p)
@@ -134,7 +134,7 @@ func uncompleted(p ledger.Picture) bool {
 // releases returns the known releases, plus the staged one with its package's rules.
 func releases(p ledger.Picture, known []policy.Release) (all []policy.Release) {
 	if up := p.Upgrade; up != nil && up.Phase != model.PhaseFinished {
-		o := compat.Rules(up.Archive)
+		o := compat.VersionRules(up.Archive)
 		all = append(all, policy.Release{Version: up.Archive.Version, Lowest: o.Lowest, Skips: o.Skips, Source: fromStaged})
 	}
 	return append(all, known...)
@@ -168,6 +168,6 @@ func prerequisites(p ledger.Picture, plan model.Plan) []string {
 	case up.Phase == model.PhaseStaged && !stagedAgain(p) && (len(plan.Hops) == 0 || plan.Hops[0].To != version):
 		return []string{fmt.Sprintf("%s is staged, but is not the first hop of this plan: unstage it with `theseus system upgrade unstage`", version)}
 	}
-	_, found := start.Against(p, nil, start.Request{Options: start.Defaults()})
+	_, found := start.CheckAgainstRecords(p, nil, start.StartRequest{Options: start.DefaultOptions()})
 	return preflight.Refusals(append(found, report.UnmetMigrations(p)...))
 }

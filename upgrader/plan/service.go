@@ -28,7 +28,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 			"`theseus system upgrade check` tells which")
 	}
 	for _, b := range up.Archive.Services {
-		part := pass.Of(up, b.Name)
+		part := pass.PassOf(up, b.Name)
 		var hosts []string
 		for _, row := range part.Members {
 			hosts = append(hosts, row.ID)
@@ -42,9 +42,9 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 			what = fmt.Sprintf("%s restarts on %s: one first, then waves of up to %d", b.Name, model.Counted(len(hosts), "host"), limit)
 			turns = turns[:1+(len(hosts)-1+limit-1)/limit] // count one turn per wave
 		}
-		if pass.Has(up, b.Name, manifest.Leader) {
+		if pass.HasCommand(up, b.Name, manifest.Leader) {
 			what += ", the leader last"
-			if !pass.Has(up, b.Name, manifest.HandOver) {
+			if !pass.HasCommand(up, b.Name, manifest.HandOver) {
 				plan.Warn = append(plan.Warn, "the leader of "+b.Name+" is restarted without a hand-over: its clients lose their connections")
 			}
 		}
@@ -54,8 +54,8 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		if pass.Finalizes(up, b.Name) {
 			plan.Warn = append(plan.Warn, pass.FinalizeText(up, b.Name))
 		}
-		plan.Hops = append(plan.Hops, model.Hop{From: part.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
-		takes := report.PassTime(past, b.Name, turns, start.Defaults().Probation)
+		plan.Hops = append(plan.Hops, model.Hop{From: part.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.HasCommand(up, b.Name, manifest.Backup)})
+		takes := report.PassTime(past, b.Name, turns, start.DefaultOptions().Probation)
 		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: formatEstimate(takes)})
 	}
 	plan.Steps = append(plan.Steps, migrationSteps(up, model.Migrate, "when every host has the new version")...)

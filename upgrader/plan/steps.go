@@ -15,7 +15,7 @@ import (
 
 // steps returns the steps of an upgrade with default options, with durations estimated from past upgrades.
 func steps(p ledger.Picture, past []model.Upgrade, hop model.Hop) []model.PlanStep {
-	o, staged := start.Defaults(), model.Upgrade{}
+	o, staged := start.DefaultOptions(), model.Upgrade{}
 	if hop.Known == fromStaged {
 		staged = *p.Upgrade
 	}

@@ -78,7 +78,7 @@ func Decide(from, to string, o Options) Verdict {
 
 // unversioned reports whether v is the placeholder of a build without a version. Such a build is neither
 // older nor newer than a release.
-func unversioned(v *semver.Version) bool { return v.String() == buildstamp.None }
+func unversioned(v *semver.Version) bool { return v.String() == buildstamp.NoVersion }
 
 // point is a version or, if line is set, the release line that starts with it.
 type point struct {

@@ -148,7 +148,7 @@ func (r *round) compareRecords(ctx context.Context) []model.Finding {
 	if len(r.answered) < 2 || r.forStage() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, compare.Limit)
+	ctx, cancel := context.WithTimeout(ctx, compare.CompareLimit)
 	defer cancel()
 	index, err := r.checker.Comparer.Mark(ctx)
 	if err != nil { // report nothing: a start would fail with the same error anyway

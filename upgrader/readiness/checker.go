@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Cluster is the Checker's interface to the cluster.
-type Cluster interface {
+// ReadinessCluster is the Checker's interface to the cluster.
+type ReadinessCluster interface {
 	peer.Caller
 	Voters() []string
 	// Propose commits a command and returns once it is applied locally.
@@ -23,25 +23,25 @@ type Cluster interface {
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Comparer compares the members' records.
-type Comparer interface {
+// ReadinessComparer compares the members' records.
+type ReadinessComparer interface {
 	Mark(ctx context.Context) (index uint64, err error)
 	Digests(ctx context.Context, members []model.Member, index uint64) (map[string]string, error)
 	Findings(members map[string]model.Member, digests map[string]string) []model.Finding
 }
 
-// Config holds a Checker's dependencies.
-type Config struct {
+// ReadinessConfig holds a Checker's dependencies.
+type ReadinessConfig struct {
 	Self       model.Member
-	Cluster    Cluster
+	Cluster    ReadinessCluster
 	Records    ledger.Log
-	Comparer   Comparer
+	Comparer   ReadinessComparer
 	TrialLimit func() time.Duration // the timeout of a trial run
 
 	// This member's own checks: preflight on its host, the trial run, and migration estimates.
-	Machine       func(context.Context, Question) ([]model.Finding, error)
+	Machine       func(context.Context, PreflightQuestion) ([]model.Finding, error)
 	Prerequisites func(context.Context) []string // returns the unmet prerequisites of a swap
-	Try           func(context.Context, *model.Upgrade) trial.Result
+	Try           func(context.Context, *model.Upgrade) trial.TrialResult
 	Estimate      func(context.Context, *model.Upgrade, model.Migration) (program.Estimate, error)
 
 	// Services returns the hosts' findings for a run of services or hosts.
@@ -52,10 +52,10 @@ type Config struct {
 
 // Checker decides whether the cluster is ready for an upgrade, and runs this member's checks when another
 // member asks.
-type Checker struct{ Config }
+type Checker struct{ ReadinessConfig }
 
-// New returns a Checker and registers its handlers for calls from other members.
-func New(config Config) *Checker {
+// NewChecker returns a Checker and registers its handlers for calls from other members.
+func NewChecker(config ReadinessConfig) *Checker {
 	c := &Checker{config}
 	c.Cluster.Handle(pathMachine, c.answerMachine)
 	c.Cluster.Handle(PathReady, c.answerReady)

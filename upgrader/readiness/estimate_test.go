@@ -38,7 +38,7 @@ type applied struct{ ledger.Log }
 func (applied) Applied() uint64 { return 1 }
 
 func TestForecast_UsesSlowestMember(t *testing.T) {
-	c := &Checker{Config{Cluster: fakeEstimates{
+	c := &Checker{ReadinessConfig{Cluster: fakeEstimates{
 		"n1": {Name: sample.Form, Items: 10, Commits: 1, Took: time.Minute},
 		"n2": {Name: sample.Form, Items: 1200, Commits: 12, Took: 2 * time.Minute},
 	}, Records: applied{}}}

@@ -12,8 +12,8 @@ import (
 // pathMachine asks a member to run the preflight checks on its host.
 const pathMachine = "/upgrade/preflight"
 
-// Question carries an upgrade's requirements to a member. It is empty if nothing is staged.
-type Question struct {
+// PreflightQuestion carries an upgrade's requirements to a member. It is empty if nothing is staged.
+type PreflightQuestion struct {
 	Image   string `json:"image,omitempty"`   // for the member's platform
 	Archive string `json:"archive,omitempty"` // the package's digest
 	Size    int64  `json:"size,omitempty"`
@@ -21,8 +21,8 @@ type Question struct {
 	Memory  int64  `json:"memory,omitempty"`
 }
 
-// Answer holds a member's preflight findings, and when it received and answered the request.
-type Answer struct {
+// PreflightAnswer holds a member's preflight findings, and when it received and answered the request.
+type PreflightAnswer struct {
 	Heard    time.Time       `json:"heard"` // by the member's wall clock
 	Said     time.Time       `json:"said"`
 	Findings []model.Finding `json:"findings"`
@@ -38,8 +38,8 @@ type ReadyQuestion struct {
 
 // AsksFor returns a package's requirements for every host. Those of a package of services are not among them,
 // because they apply only to the services' hosts.
-func AsksFor(a model.Archive) Question {
-	q := Question{Archive: a.Digest, Size: a.Size}
+func AsksFor(a model.Archive) PreflightQuestion {
+	q := PreflightQuestion{Archive: a.Digest, Size: a.Size}
 	if a.Rules != nil && !a.OfServices() {
 		q.Disk, q.Memory = a.Rules.Disk, a.Rules.Memory
 	}
@@ -47,8 +47,8 @@ func AsksFor(a model.Archive) Question {
 }
 
 func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, error) {
-	a := Answer{Heard: preflight.Wall()}
-	var q Question
+	a := PreflightAnswer{Heard: preflight.Wall()}
+	var q PreflightQuestion
 	err := json.Unmarshal(in, &q)
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// All obstacles to an upgrade are gathered here: from the records (start.Against), from each host
+// All obstacles to an upgrade are gathered here: from the records (start.CheckAgainstRecords), from each host
 // (Config.Machine), and from the checks across members. Any of them can refuse an immediate or a scheduled
 // start. The check operation reports all of them, and the plan and stage operations use subsets. So if a
 // check passes, a start is accepted, and both use the same messages.
@@ -21,16 +21,16 @@ import (
 type Extent int
 
 const (
-	Records    Extent = iota // check only the records
-	Quickly                  // also ask the members, unless the records already refuse the start
-	Everything               // run all checks, even after a refusal
+	OnlyRecords Extent = iota // check only the records
+	Quickly                   // also ask the members, unless the records already refuse the start
+	Everything                // run all checks, even after a refusal
 )
 
 // Obstacles returns the effective options and the findings for a start of the staged upgrade with request o.
 // It changes nothing.
-func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e Extent) (model.Options, []model.Finding, error) {
-	options, found := start.Against(p, c.Cluster.Voters(), o)
-	if e != Records && c.Restarting != nil && !start.InProgress(p) {
+func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.StartRequest, e Extent) (model.Options, []model.Finding, error) {
+	options, found := start.CheckAgainstRecords(p, c.Cluster.Voters(), o)
+	if e != OnlyRecords && c.Restarting != nil && !start.InProgress(p) {
 		restart, err := c.Restarting()
 		if err != nil {
 			return options, nil, err
@@ -40,7 +40,7 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Reque
 	if p.Upgrade != nil && rollout.OnlyMigrates(p.Upgrade) {
 		return options, found, nil
 	}
-	if e == Records || start.InProgress(p) || e == Quickly && preflight.Refuse(found) != nil {
+	if e == OnlyRecords || start.InProgress(p) || e == Quickly && preflight.Refuse(found) != nil {
 		return options, found, nil
 	}
 	p = start.Inspectable(p)
@@ -56,7 +56,7 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Reque
 		found = append(found, c.Migrations(ctx, p, options)...)
 		if p.Upgrade != nil {
 			found = append(found, start.Undoable(p.Upgrade)...)
-			found = append(found, start.Binding(p)...)
+			found = append(found, start.NoWayBack(p)...)
 		}
 	case preflight.Refuse(found) == nil: // try the migrations only if nothing else refuses the start
 		found = append(found, c.tryMigrations(ctx, p, options, runnableLimit).found...)

@@ -28,7 +28,7 @@ const pathCheck = "/upgrade/check"
 // Report returns every obstacle to a start with the run options in body. It checks every participant, and
 // runs the trial runs in parallel on those without hard findings. It records and changes nothing.
 func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, error) {
-	o, err := start.Parse(body, time.Now())
+	o, err := start.ParseStart(body, time.Now())
 	if err != nil {
 		return model.CheckReport{}, err
 	}
@@ -114,7 +114,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 		row.Note = "no trial run until the findings are fixed"
 		return
 	}
-	var t trial.Result
+	var t trial.TrialResult
 	err := c.Cluster.Call(ctx, m.ID, pathCheck, ledger.Ask(c.Records, p.Upgrade), &t)
 	if err != nil && o.Await > 0 && !peer.IsAnswer(err) {
 		row.Note = fmt.Sprintf("does not answer: the start waits %s for it, and its trial run follows then", rollout.Span(o.Await))

@@ -92,7 +92,7 @@ func (r *round) gather(ctx context.Context, m model.Member) {
 // ask has a member run the preflight checks on its host. A member on an earlier build runs fewer checks.
 func (r *round) ask(ctx context.Context, m model.Member) (preflight.Reading, []model.Finding, error) {
 	asked, began := preflight.Wall(), time.Now()
-	var a Answer
+	var a PreflightAnswer
 	err := r.checker.Cluster.Call(ctx, m.ID, pathMachine, r.question(m), &a)
 	if model.KindOf(err) == model.NotFound {
 		found, err := r.askOlderBuild(ctx, m)
@@ -104,9 +104,9 @@ func (r *round) ask(ctx context.Context, m model.Member) (preflight.Reading, []m
 	return preflight.Reading{Member: m.Name, Asked: asked, Heard: a.Heard, Said: a.Said, Answered: asked.Add(time.Since(began))}, a.Findings, nil
 }
 
-func (r *round) question(m model.Member) Question {
+func (r *round) question(m model.Member) PreflightQuestion {
 	if r.Upgrade == nil {
-		return Question{}
+		return PreflightQuestion{}
 	}
 	q := AsksFor(r.Upgrade.Archive)
 	q.Image = r.Upgrade.Archive.Images[m.Platform]

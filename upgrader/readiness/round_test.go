@@ -41,7 +41,7 @@ func TestPreflight_UnhealthyMemberNotReportedAsDown(t *testing.T) {
 func TestPreflight_NamesDroppedTask(t *testing.T) {
 	before := &model.Upgrade{ID: "before", Phase: model.PhaseFinished, Completed: true,
 		Archive: model.Archive{Version: "1.1.0", Migrations: []model.Migration{{Name: "tidy", Phase: model.Task}}}}
-	r := &round{checker: &Checker{Config: Config{Records: testrecords.New(t, fsm.Level)}}}
+	r := &round{checker: &Checker{ReadinessConfig: ReadinessConfig{Records: testrecords.New(t, fsm.Level)}}}
 	r.Release, r.Upgrade = before, &model.Upgrade{ID: "next"}
 	found, err := r.checkLeftoverMigrations()
 	if err != nil || len(found) != 1 || found[0].Severity != model.Soft || !strings.Contains(found[0].What, "tidy") {

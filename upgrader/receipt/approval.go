@@ -18,7 +18,7 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 	}
 	for _, approves := range []func(model.Act) bool{
 		func(a model.Act) bool { return a.At == u.Started },
-		func(a model.Act) bool { return a.At == schedule.State(&u).Made },
+		func(a model.Act) bool { return a.At == schedule.ScheduleState(&u).Made },
 		func(a model.Act) bool { return a.At <= u.Started && kind.Of(&u).ApprovedBy(&u, a) },
 	} {
 		if i := slices.IndexFunc(acts, approves); i >= 0 {

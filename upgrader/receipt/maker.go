@@ -107,7 +107,7 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 	if now.Sub(m.since) < settleDelay {
 		return true, nil
 	}
-	impact.Collect(ctx, m.Cluster, p.Members)
+	impact.CollectImpact(ctx, m.Cluster, p.Members)
 	if p, u, _, err = m.look(); err != nil || u == nil {
 		return false, err
 	}
@@ -151,11 +151,11 @@ func (m *Maker) make(ctx context.Context, p ledger.Picture, u model.Upgrade) err
 		return err
 	}
 	r.Signed, r.By = time.Now().UTC().Format(time.RFC3339), m.Self.Name
-	key, chain, err := m.Cluster.Purposed(receiptfile.Purpose)
+	key, chain, err := m.Cluster.Purposed(receiptfile.ReceiptPurpose)
 	if err != nil {
 		return fmt.Errorf("get a key for the receipt: %w", err)
 	}
-	signed, err := receiptfile.Sign(r, key, chain)
+	signed, err := receiptfile.SignReceipt(r, key, chain)
 	if err != nil {
 		return err
 	}

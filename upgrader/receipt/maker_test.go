@@ -56,7 +56,7 @@ func (l *soloCluster) receipts(runs ...string) (all []model.Receipt) {
 			if err != nil {
 				return err
 			}
-			r, err := receiptfile.Verify(one.Receipt, l.ca)
+			r, err := receiptfile.VerifyReceipt(one.Receipt, l.ca)
 			if err != nil {
 				return err
 			}

@@ -85,7 +85,7 @@ func CompletedText(up *model.Upgrade) string {
 
 // completedAt returns " at TIME", or "" if the completion's line has been trimmed from the transcript.
 func completedAt(up *model.Upgrade) string {
-	for _, l := range transcript.Read(up, nil) {
+	for _, l := range transcript.ReadTranscript(up, nil) {
 		if l.Completes() {
 			return " at " + l.At
 		}

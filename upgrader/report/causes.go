@@ -76,7 +76,7 @@ func haltedBeforeUndo(o *model.Outage) bool {
 // unfinishedCauses returns the migrations of the run's package that are still unfinished, if an operator must act on them.
 func unfinishedCauses(p ledger.Picture) (all []runview.Cause) {
 	for _, o := range p.ServiceData.Owed {
-		if dataplan.Declares(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
+		if dataplan.ContinuesOwed(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
 			all = append(all, runview.Cause{Kind: runview.CauseUnfinished, Name: o.Name})
 		}
 	}

@@ -25,7 +25,7 @@ var (
 	chooseForce   = offer("theseus system upgrade start --force", "retry this build, which failed before")
 	choosePause   = offer("theseus system upgrade pause", "pause after the current step")
 	chooseResume  = offer("theseus system upgrade resume", "")
-	chooseBack    = self.Kind.Choices.Rollback
+	chooseBack    = self.Self.Choices.Rollback
 	chooseUnstage = offer(unstageCommand, "")
 )
 

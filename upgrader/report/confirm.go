@@ -31,7 +31,7 @@ func States(p ledger.Picture, actions []runview.Action) confirm.Set {
 // AlertsState returns the state that binds the acceptance of the alerts that hold a run.
 func AlertsState(p ledger.Picture, up *model.Upgrade) confirm.State {
 	facts := []string{fsm.RunState(confirm.Resume, up).Value}
-	for _, h := range (hold.Record{Sources: p.Holds.Sources}).Of(up, p.Estate(), time.Now()) {
+	for _, h := range (hold.HoldRecord{Sources: p.Holds.Sources}).Of(up, p.Estate(), time.Now()) {
 		facts = append(facts, slices.Sorted(slices.Values(h.IDs))...)
 	}
 	return confirm.Of(confirm.Alerts, up.ID, facts)

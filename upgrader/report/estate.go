@@ -115,7 +115,7 @@ func bakeWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
 				w.Then += "; but only after " + holdText(p, h)
 			}
 		}
-	case !schedule.Open(up.Options, time.Now()):
+	case !schedule.InWindow(up.Options, time.Now()):
 		w.Subject = "the next window, while the first hosts bake on: " + schedule.WindowText(up.Options.Window, time.Now())
 	default:
 		w.Subject = "the last check of the first hosts, at the end of their bake"
@@ -154,11 +154,11 @@ func chooseReview(up *model.Upgrade, effect string) choice {
 
 const andFor = "; and for "
 
-func holdText(p ledger.Picture, h hold.Hold) string {
+func holdText(p ledger.Picture, h hold.RunHold) string {
 	return h.Why + ", on " + rollout.Names(h.Hosts, p.Members)
 }
 
-func offerIgnore(up *model.Upgrade, h hold.Hold, w *runview.WaitingFor) {
+func offerIgnore(up *model.Upgrade, h hold.RunHold, w *runview.WaitingFor) {
 	ignore := offer("theseus run resume "+target.Short(up.ID)+" --ignore "+h.Finding(), "")
 	if !slices.Contains(w.Options, ignore) {
 		w.Options = append(w.Options, ignore)

@@ -84,7 +84,7 @@ func PassTime(past []model.Upgrade, service string, members []string, probation 
 // none.
 func PhaseTime(past []model.Upgrade, phase model.Phase) time.Duration {
 	for i := range past {
-		if took := transcript.Spent(transcript.Read(&past[i], nil))[phase]; took > 0 {
+		if took := transcript.PhaseTimes(transcript.ReadTranscript(&past[i], nil))[phase]; took > 0 {
 			return took
 		}
 	}
@@ -128,7 +128,7 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
 	up := p.Upgrade
 	rows, probation := turnsLeft(up, p.Members), up.Options.Probation
-	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) || waitsAtPoint(up) {
+	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.InWindow(up.Options, now) || waitsAtPoint(up) {
 		return ""
 	}
 	known := append([]model.Upgrade{*up}, slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID })...)
@@ -170,7 +170,7 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 	times := turnTimes(up, "")
 	bakes := len(up.Options.First) > 0 && (up.Bake == nil || !up.Bake.Over)
 	rests := bakes || up.Paused != nil || up.Stop || p.Held(up, now)
-	if len(times) == 0 || rests || dispatch.Halted(up) || Obstacle(p) != "" || !schedule.Open(up.Options, now) {
+	if len(times) == 0 || rests || dispatch.Halted(up) || Obstacle(p) != "" || !schedule.InWindow(up.Options, now) {
 		return ""
 	}
 	turn := times.expected("") + up.Options.Probation
@@ -227,8 +227,8 @@ func turnsLeft(up *model.Upgrade, members map[string]model.Member) (rows []model
 			services = append(services, row.Service)
 		}
 	}
-	for _, service := range slices.Compact(services) {
-		for wave := range slices.Chunk(waiting[service], pass.MaxUnavailable(up, service)) {
+	for _, name := range slices.Compact(services) {
+		for wave := range slices.Chunk(waiting[name], pass.MaxUnavailable(up, name)) {
 			rows = append(rows, wave[0])
 		}
 	}

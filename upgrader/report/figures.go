@@ -113,7 +113,7 @@ func FiguresOf(p ledger.Picture) Figures {
 		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
 		}
-		for _, row := range pass.Shown(up).Members {
+		for _, row := range pass.ShownPass(up).Members {
 			if m, known := p.Members[row.ID]; known || !up.Completed {
 				f.add(row, m, up)
 			}
@@ -126,7 +126,7 @@ func FiguresOf(p ledger.Picture) Figures {
 func passFigures(p ledger.Picture) (all []PassFigures) {
 	up := p.Upgrade
 	for _, b := range up.Archive.Services {
-		part := pass.Of(up, b.Name)
+		part := pass.PassOf(up, b.Name)
 		one := PassFigures{Service: b.Name, From: part.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}
 		for _, row := range part.Members {
 			one.Reverted[cmp.Or(uniqueName(p, p.Members[row.ID]), row.ID)] = row.Step == model.StepReverted && row.Attempt > 0

@@ -17,11 +17,11 @@ func flagsOf(o model.Options, members map[string]model.Member) []string {
 	o.Exclude = optionsOf(o, members).Exclude
 	values := runoption.Of(&o)
 	values["probation"] = []string{o.Probation.String()} // here 0 is a value
-	optiontext.Respell(values, timetext.InHours)
-	for _, option := range runoption.Table {
-		if option.Group == runoption.Selecting || values.Text(option.Name) == timetext.Span(option.Default) {
-			delete(values, option.Name)
+	optiontext.RespellOptions(values, timetext.InHours)
+	for _, opt := range runoption.Table {
+		if opt.Group == runoption.Selecting || values.Text(opt.Name) == timetext.Span(opt.Default) {
+			delete(values, opt.Name)
 		}
 	}
-	return optiontext.Flags(values)
+	return optiontext.OptionFlags(values)
 }

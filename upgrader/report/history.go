@@ -116,11 +116,11 @@ func historyItem(v *fsm.View, id string, calls []model.OperatorCall) (PastUpgrad
 	if p.LeftOut, err = ledger.ReadLeftOut(v, &u); err != nil {
 		return PastUpgrade{}, err
 	}
-	view := PastView(p, u)
+	shown := PastView(p, u)
 	detail := detailOf(u, members)
-	detail.Summary = runview.Summarize(view)
-	detail.TakenBack = view.TakenBack
-	detail.FailedMigration = view.FailedMigration
+	detail.Summary = runview.Summarize(shown)
+	detail.TakenBack = shown.TakenBack
+	detail.FailedMigration = shown.FailedMigration
 	return detail, nil
 }
 
@@ -139,7 +139,7 @@ func Lines(u *model.Upgrade, now []model.Member) []transcript.Line {
 	for _, m := range now {
 		names = append(names, m.Name)
 	}
-	return transcript.Read(u, names)
+	return transcript.ReadTranscript(u, names)
 }
 
 // findPast returns an ended upgrade, and the current members with its removed ones.
@@ -252,7 +252,7 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
 	steps := map[string]map[string][]runview.StepTime{"": stepsOf(&u)} // by service
 	for _, b := range u.Archive.Services {
-		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))
+		steps[b.Name] = stepsOf(pass.PassOf(&u, b.Name))
 	}
 	for _, m := range u.Members {
 		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Host: m.Host, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,

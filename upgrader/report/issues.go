@@ -25,7 +25,7 @@ func startIssues(p ledger.Picture) []string {
 	if p.Upgrade == nil {
 		return []string{}
 	}
-	all := append([]string{}, schedule.Issues(p.Upgrade)...)
+	all := append([]string{}, schedule.ScheduleIssues(p.Upgrade)...)
 	why := p.Cluster.FailedBefore(p.Upgrade.Archive)
 	reported := slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // true if memberFailures already reports this failure
 	if why != "" && !reported && p.Upgrade.Phase != model.PhaseFinished {

@@ -19,12 +19,12 @@ func missingMigrations(p ledger.Picture) []model.Finding {
 	p = p.Daemon()
 	newest := newestVersion(p)
 	var all []model.Finding
-	for _, m := range migrated.Unfinished(p.Migrations, newest) {
+	for _, m := range migrated.UnfinishedMigrations(p.Migrations, newest) {
 		if !willRun(p, m.Name) {
 			all = append(all, model.Finding{Name: model.FindingMigrations, What: missingText(m), Remedy: missingRemedy(p, m)})
 		}
 	}
-	for _, m := range migrated.Ahead(p.Migrations, newest) {
+	for _, m := range migrated.MigrationsAhead(p.Migrations, newest) {
 		if m.Undo && !willRun(p, m.Name) {
 			all = append(all, model.Finding{Name: model.FindingMigrations,
 				What:   aheadText(m) + ", which " + newest + " may be unable to read",
@@ -65,7 +65,7 @@ func MigrationsUnderWay(p ledger.Picture) (all []model.Finding) {
 // MigrationNotes describes the converted data that an upgrade has left behind, and that the running version must be
 // able to read.
 func MigrationNotes(p ledger.Picture) (notes []string) {
-	for _, m := range migrated.Ahead(p.Migrations, newestVersion(p)) {
+	for _, m := range migrated.MigrationsAhead(p.Migrations, newestVersion(p)) {
 		if !m.Undo {
 			notes = append(notes, aheadText(m)+"; an upgrade to that version converts the rest")
 		}
@@ -96,7 +96,7 @@ func UnmetMigrations(p ledger.Picture) []model.Finding {
 		return nil
 	}
 	var all []model.Finding
-	for _, m := range migrated.Unmet(p.Migrations, p.Upgrade.Archive) {
+	for _, m := range migrated.UnmetMigrations(p.Migrations, p.Upgrade.Archive) {
 		if isPending(p.Release, m.Name) && p.Upgrade.Phase == model.PhaseStaged {
 			continue // the previous upgrade still runs it, and has a finding of its own
 		}

@@ -53,8 +53,8 @@ func TestNeedsPerson_OneAnswer(t *testing.T) {
 	} {
 		p := rolledBack()
 		c.arrange(&p)
-		view, figures := View(p), FiguresOf(p)
-		answers := [...]bool{view.NeedsOperator, runview.Summarize(view).NeedsYou, figures.Upgrade.Stuck, figures.Runs[0].Stuck}
+		shown, figures := View(p), FiguresOf(p)
+		answers := [...]bool{shown.NeedsOperator, runview.Summarize(shown).NeedsYou, figures.Upgrade.Stuck, figures.Runs[0].Stuck}
 		if answers != [...]bool{c.want, c.want, c.want, c.want} {
 			t.Errorf("%s: the param, the screen and the metrics say %v, want %t", name, answers, c.want)
 		}

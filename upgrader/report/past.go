@@ -40,7 +40,7 @@ func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
 		r.Causes = haltCauses(up.Outage)
 	}
 	for i, n := range r.Nodes {
-		row := *pass.Shown(&ended).Member(n.ID)
+		row := *pass.ShownPass(&ended).Member(n.ID)
 		r.Nodes[i].Version = finalVersion(up, row, model.Member{})
 		r.Nodes[i].DebVersion = finalDebVersion(up, row)
 		r.Nodes[i].Overdue = false
@@ -57,8 +57,8 @@ func namesOnly(members map[string]model.Member) map[string]model.Member {
 }
 
 // takenBack returns the mark of a patch that an undo among p.Past has taken back, or nil.
-func takenBack(p ledger.Picture, patch *model.Upgrade) *model.TakenBack {
-	mark := received.TakenBack(patch, p.Past)
+func takenBack(p ledger.Picture, run *model.Upgrade) *model.TakenBack {
+	mark := received.TakenBackMark(run, p.Past)
 	if mark == nil {
 		return nil
 	}

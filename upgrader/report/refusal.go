@@ -17,7 +17,7 @@ import (
 // RefuseUncompleted returns the error for staging a package while the previous upgrade is not completed. It
 // gives the reason and the remedy.
 func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
-	if up = pass.Shown(up); up.Rollback != "" {
+	if up = pass.ShownPass(up); up.Rollback != "" {
 		return RefuseRollingBack(up)
 	}
 	if rollout.Unsettled(up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {

@@ -104,7 +104,7 @@ func runState(p ledger.Picture, w *runview.WaitingFor) model.RunState {
 		return model.RunWaiting
 	case dispatch.Baking(up):
 		return model.RunBaking
-	case up.Phase == model.PhaseRolling && up.Turn == nil && !schedule.Open(up.Options, time.Now()):
+	case up.Phase == model.PhaseRolling && up.Turn == nil && !schedule.InWindow(up.Options, time.Now()):
 		return model.RunWaiting
 	case w.Why != "":
 		return model.RunBlocked
@@ -118,15 +118,15 @@ func detail(p ledger.Picture, r model.Run, final string) string {
 	if up.Archive.Hosts == nil {
 		return legacy.CauseIn(up, final)
 	}
-	view := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
+	shown := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
 		Past: !r.Open, StartedBy: up.StartedBy, Failures: resultOf(up).Failures}
 	for _, row := range up.Members {
 		name := cmp.Or(p.Shown()[row.ID].Name, row.ID)
-		view.Nodes = append(view.Nodes, runview.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
+		shown.Nodes = append(shown.Nodes, runview.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
 			Earlier: earlierUpdates(up, row.ID), Withdrawn: row.Withdrawn})
 	}
-	addHosts(&view, p)
-	return runview.Summarize(view).Line()
+	addHosts(&shown, p)
+	return runview.Summarize(shown).Line()
 }
 
 func pastRun(p ledger.Picture, up model.Upgrade) model.Run {

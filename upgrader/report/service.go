@@ -43,8 +43,8 @@ func PointOf(up *model.Upgrade) *runview.PointOfNoReturn {
 // passesOf returns the passes of an upgrade (one per service), and marks the current pass, if any.
 func passesOf(up *model.Upgrade, current string) (all []runview.Pass) {
 	for _, b := range up.Archive.Services {
-		part := pass.Of(up, b.Name)
-		one := runview.Pass{Service: b.Name, From: pass.Lowest(part.Members), To: b.Version, Rollback: pass.Rule(up, b.Name),
+		part := pass.PassOf(up, b.Name)
+		one := runview.Pass{Service: b.Name, From: pass.LowestVersion(part.Members), To: b.Version, Rollback: pass.RollbackRule(up, b.Name),
 			Current: b.Name == current, Hosts: len(part.Members)}
 		for _, row := range part.Members {
 			if rollout.Finished(row) {
@@ -59,7 +59,7 @@ func passesOf(up *model.Upgrade, current string) (all []runview.Pass) {
 // addPasses adds the details of an upgrade of services to its view.
 func addPasses(r *runview.Run, members map[string]model.Member, up *model.Upgrade) {
 	r.Service = up.Archive.Service
-	r.Passes = passesOf(up, pass.Shown(up).Pass)
+	r.Passes = passesOf(up, pass.ShownPass(up).Pass)
 	r.FromLabel, r.ToLabel = pass.Labels(up)
 	r.Point = PointOf(up)
 	r.UnstageWarning = unstageWarning(up)
@@ -105,7 +105,7 @@ var (
 
 // pointWait describes an upgrade's wait before its point of no return.
 func pointWait(p ledger.Picture) *runview.WaitingFor {
-	up := pass.Shown(p.Upgrade)
+	up := pass.ShownPass(p.Upgrade)
 	w := &runview.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
 		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {

@@ -61,7 +61,7 @@ func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
 	for _, up := range p.Runs() {
 		forward := up.Status() == "working" || up.Status() == "finished"
 		pending := !rollout.IsMigrated(up, o.Name) && !rollout.IsDeferred(up, o.Name)
-		if forward && pending && dataplan.Declares(up.Archive, o) && !jobFailed(p, o.Name) {
+		if forward && pending && dataplan.ContinuesOwed(up.Archive, o) && !jobFailed(p, o.Name) {
 			return ""
 		}
 	}
@@ -79,7 +79,7 @@ func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
 	case !adopted:
 		return ""
 	case len(dataplan.Lagging(job, o.Cluster, p.Members)) > 0:
-		return "it stays so until you upgrade " + dataplan.Place(o.Service, o.Cluster) + " with a package that has this migration"
+		return "it stays so until you upgrade " + dataplan.DataPlace(o.Service, o.Cluster) + " with a package that has this migration"
 	}
 	return "run it with `theseus jobs run " + o.Name + "`"
 }

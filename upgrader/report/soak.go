@@ -27,7 +27,7 @@ func SoaksUntil(up *model.Upgrade) string {
 
 // soakWait describes the wait of a soaking upgrade.
 func soakWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
 	if why := cmp.Or(BoundText(p), outage.Irreversible(p.Upgrade, p.Members)); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
@@ -41,7 +41,7 @@ func soakWait(p ledger.Picture) *runview.WaitingFor {
 
 // CompletesNext reports whether the leader is about to complete an upgrade because nothing blocks it.
 func CompletesNext(p ledger.Picture, up *model.Upgrade) bool {
-	up = pass.Shown(up)
+	up = pass.ShownPass(up)
 	return up.Phase == model.PhaseFinished && !up.Completed && !rollout.Soaking(up) && up.Turn == nil && up.Paused == nil && up.Rollback == "" &&
 		!up.Options.Hold && up.Options.Mode != model.ModeBackground && Behind(p, up) == "" && len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0
 }

@@ -54,7 +54,7 @@ func addScheduleHolds(p ledger.Picture, w *runview.WaitingFor) {
 	}
 }
 
-func holdsText(p ledger.Picture, holds []hold.Hold) string {
+func holdsText(p ledger.Picture, holds []hold.RunHold) string {
 	var all []string
 	for _, h := range holds {
 		all = append(all, holdText(p, h))

@@ -76,7 +76,7 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	case model.PhaseRolling:
 		r.WorkingNode, r.WorkingState = working(p, "")
 	case model.PhaseReverting:
-		r.WorkingNode, r.WorkingState = working(p, rollbackText(pass.Shown(up)))
+		r.WorkingNode, r.WorkingState = working(p, rollbackText(pass.ShownPass(up)))
 		_, r.RollbackStep = working(p, "")
 	}
 	r.RollbackWarning = rollbackWarning(up)
@@ -181,8 +181,8 @@ func stepsOf(up *model.Upgrade) map[string][]runview.StepTime {
 }
 
 // lastRun returns the last run's transcript lines of one kind.
-func lastRun(up *model.Upgrade, kind transcript.Kind) []transcript.Line {
-	return slices.DeleteFunc(transcript.Read(up, nil), func(l transcript.Line) bool {
+func lastRun(up *model.Upgrade, kind transcript.LineKind) []transcript.Line {
+	return slices.DeleteFunc(transcript.ReadTranscript(up, nil), func(l transcript.Line) bool {
 		return l.Kind != kind || timetext.Stored(l.At).Before(timetext.Stored(up.Started))
 	})
 }
@@ -196,7 +196,7 @@ func handOversOf(up *model.Upgrade) (all []runview.HandOver) {
 }
 
 func nodes(p ledger.Picture) []runview.Node {
-	up := pass.Shown(p.Upgrade)
+	up := pass.ShownPass(p.Upgrade)
 	impacts := impactsOf(up)
 	steps := stepsOf(up)
 	all := []runview.Node{}

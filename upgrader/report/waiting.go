@@ -22,7 +22,7 @@ import (
 
 // working returns the API address and the state of the member that has the turn. whole precedes the steps of a rollback.
 func working(p ledger.Picture, whole string) (api, state string) {
-	up := pass.Shown(p.Upgrade)
+	up := pass.ShownPass(p.Upgrade)
 	row := rollout.TurnOf(up)
 	if p.NoLeader != "" {
 		return "", whole + p.NoLeader
@@ -100,7 +100,7 @@ func waitOf(p ledger.Picture) *runview.WaitingFor {
 			offer("theseus system ha peers", "shows which members answer")}}
 	}
 	if up.Schedule != nil {
-		w.Await("", schedule.Text(up.Schedule, time.Now()))
+		w.Await("", schedule.ScheduleText(up.Schedule, time.Now()))
 		w.Options = []choice{spec.Wait, offer("theseus system upgrade cancel", "the package stays staged"), chooseUnstage}
 		addScheduleHolds(p, w)
 	}
@@ -135,7 +135,7 @@ func waitOf(p ledger.Picture) *runview.WaitingFor {
 
 // runWait describes the wait of a running upgrade.
 func runWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &runview.WaitingFor{Since: waitBegan(up),
 		Options: []choice{spec.Wait, offer(kind.Command(up, "pause"), choosePause.Effect), choose.Rollback, choose.Stop}}
 	switch up.Phase {
@@ -180,7 +180,7 @@ func runWait(p ledger.Picture) *runview.WaitingFor {
 		migrationWait(p, w)
 		return w
 	}
-	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.Open(up.Options, time.Now())) {
+	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.InWindow(up.Options, time.Now())) {
 		if justReleased(p, w.Since) {
 			w.Since = stampOf(time.Now())
 		}
@@ -264,7 +264,7 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // failedWait describes the wait of a failed upgrade.
 func failedWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &runview.WaitingFor{For: runview.Operator, Since: up.Since, Options: []choice{chooseStart}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
 		w.For = runview.Nobody
@@ -306,7 +306,7 @@ func RanTarget(p ledger.Picture) bool {
 // finishedWait describes the wait of a finished upgrade. It returns nil once the upgrade is completed and has
 // no job.
 func finishedWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	late := BehindTarget(p)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
@@ -366,12 +366,12 @@ func finishedWait(p ledger.Picture) *runview.WaitingFor {
 }
 
 func rollingWait(p ledger.Picture) string {
-	up := pass.Shown(p.Upgrade)
+	up := pass.ShownPass(p.Upgrade)
 	row, limit := rollout.TurnOf(up), pass.MaxUnavailable(up, up.Pass)
 	switch {
 	case rollout.Proving(up) != "":
 		return fmt.Sprintf("%s to prove that %s works, and can be rolled back, before the next member restarts", p.Members[rollout.Proving(up)].Name, up.Archive.Version)
-	case row == nil && up.Options.Beside() && up.Phase == model.PhaseRolling && !schedule.Open(up.Options, time.Now()):
+	case row == nil && up.Options.Beside() && up.Phase == model.PhaseRolling && !schedule.InWindow(up.Options, time.Now()):
 		return "its next opening: " + schedule.WindowText(up.Options.Window, time.Now())
 	case row == nil && !up.Options.Beside() && up.Phase == model.PhaseRolling && up.Options.Window != "":
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
@@ -393,7 +393,7 @@ func rollingWait(p ledger.Picture) string {
 
 func pending(p ledger.Picture, is func(model.Progress) bool) string {
 	var names []string
-	for _, row := range pass.Shown(p.Upgrade).Members {
+	for _, row := range pass.ShownPass(p.Upgrade).Members {
 		if is(row) {
 			names = append(names, p.Members[row.ID].Name)
 		}
@@ -404,7 +404,7 @@ func pending(p ledger.Picture, is func(model.Progress) bool) string {
 // waitBegan returns the start of the current wait, for display.
 func waitBegan(up *model.Upgrade) string {
 	at := timetext.Stored(up.Wait.At)
-	if !at.IsZero() && up.Wait.For == rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
+	if !at.IsZero() && up.Wait.For == rollout.WaitKey(up, schedule.InWindow(up.Options, time.Now())) {
 		return stampOf(at.Add(-up.Wait.Passed))
 	}
 	if row := rollout.TurnOf(up); row != nil {
@@ -418,7 +418,7 @@ func waitBegan(up *model.Upgrade) string {
 
 // Obstructed returns the recorded obstacle of the current wait, or "".
 func Obstructed(up *model.Upgrade) string {
-	if up.Wait.For != rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
+	if up.Wait.For != rollout.WaitKey(up, schedule.InWindow(up.Options, time.Now())) {
 		return ""
 	}
 	return up.Wait.Why

@@ -47,7 +47,7 @@ func acts(action func(Situation) Action) condition {
 
 // turnFree reports whether the run itself lets a further host begin.
 func (v Situation) turnFree() bool {
-	due := func(row model.Progress) bool { return dispatch.Due(v.U, row) }
+	due := func(row model.Progress) bool { return dispatch.DueForTurn(v.U, row) }
 	return v.Open && !Called(v) && v.idleHost() == nil && dispatch.FreeTurns(v.U) > 0 && !v.holdReached() && v.any(due)
 }
 
@@ -144,7 +144,7 @@ func heldTooLong(v Situation) bool {
 // HoldLimit returns how long a run waits while all of its remaining hosts are held up. A scheduled one waits for at most a
 // quarter of its window, because the other hosts need the rest for their next patch.
 func HoldLimit(u *model.Upgrade) time.Duration {
-	w, err := window.Parse(u.Options.Window)
+	w, err := window.ParseWindow(u.Options.Window)
 	if err != nil || u.ScheduledTry == 0 || u.Phase != model.PhaseRolling || !kind.Dispatched(u) {
 		return Limit(u)
 	}

@@ -36,7 +36,7 @@ func (v Situation) candidates() (all []candidate) {
 	rule := s.Estate.Rule(lease.Lease{Run: v.U}, s.Seen())
 	sick := v.sickFirstHost()
 	for i, row := range v.U.Members {
-		if !dispatch.Due(v.U, row) {
+		if !dispatch.DueForTurn(v.U, row) {
 			continue
 		}
 		c := candidate{&v.U.Members[i], rule.Hold(row.ID, v.kind().Reboots(v.U.Archive, row))}

@@ -54,7 +54,7 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 	takesAny := !dispatched && u.Options.Beside() && !v.inWaves() // it passes over a host that is held up
 	needsAll := !dispatched && !takesAny
 	for _, row := range v.U.Members {
-		due := !dispatched || dispatch.Due(u, row)
+		due := !dispatched || dispatch.DueForTurn(u, row)
 		if u.Runs == 0 || !v.YetToGo(row) || !due {
 			continue
 		}
@@ -83,7 +83,7 @@ func Active(u *model.Upgrade, now time.Time) bool {
 	if u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling || u.Options.Window == "" {
 		return true
 	}
-	w, err := window.Parse(u.Options.Window)
+	w, err := window.ParseWindow(u.Options.Window)
 	return err == nil && w.Open(now)
 }
 

@@ -37,7 +37,7 @@ func BeforePoint(u *model.Upgrade) bool {
 		return false
 	}
 	waiting, _ := waitingInPass(u)
-	rule := pass.Rule(u, u.Pass)
+	rule := pass.RollbackRule(u, u.Pass)
 	return rule == model.RollbackNever && waiting > 0 || rule != model.RollbackAlways && waiting == 1
 }
 
@@ -62,7 +62,7 @@ func Crossing(u *model.Upgrade, leads bool) string {
 	if u.NoReturn != nil || u.Turn == nil || u.Turn.Back {
 		return ""
 	}
-	rule := pass.Rule(u, u.Pass)
+	rule := pass.RollbackRule(u, u.Pass)
 	waiting, _ := waitingInPass(u)
 	if rule == model.RollbackAlways || waiting > 0 && rule != model.RollbackNever && (rule != model.RollbackUntilLeader || !leads) {
 		return ""
@@ -71,11 +71,11 @@ func Crossing(u *model.Upgrade, leads bool) string {
 }
 
 // PointText describes a service's point of no return, or returns "" if it has none.
-func PointText(u *model.Upgrade, service string) string {
-	if u.Archive.Build(service) == nil {
+func PointText(u *model.Upgrade, name string) string {
+	if u.Archive.Build(name) == nil {
 		return ""
 	}
-	return manifest.PointText(service, u.Archive.Build(service).Version, pass.Rule(u, service))
+	return manifest.PointText(name, u.Archive.Build(name).Version, pass.RollbackRule(u, name))
 }
 
 // LedEarly describes a point of no return that was passed because the new version already leads, as after an
@@ -85,7 +85,7 @@ func LedEarly(u *model.Upgrade, members map[string]model.Member) string {
 		return ""
 	}
 	for _, p := range u.Members {
-		if unit := kind.UnitOf(u, p, members[p.ID]); unit.Leader && unit.Arrived && pass.Rule(u, p.Service) == model.RollbackUntilLeader {
+		if unit := kind.UnitOf(u, p, members[p.ID]); unit.Leader && unit.Arrived && pass.RollbackRule(u, p.Service) == model.RollbackUntilLeader {
 			return PointText(u, p.Service) + ", and it leads on " + members[p.ID].Name
 		}
 	}

@@ -56,7 +56,7 @@ func changePass(v Situation) Action {
 // BackupHost returns the next service that needs a backup in this run, and the member that makes
 // it: the first with a healthy instance. A run that continues an earlier one keeps that run's
 // backup, which predates the first upgraded host.
-func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, member string) {
+func BackupHost(u *model.Upgrade, members map[string]model.Member) (name, member string) {
 	if u.Options.Backup == model.BackupNone || !kind.Of(u).HasPackage || backsUpInOutage(u) {
 		return "", ""
 	}
@@ -65,7 +65,7 @@ func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, mem
 		made := func(made model.ServiceBackup) bool {
 			return made.Service == b.Name && (made.Run == u.Runs || slices.ContainsFunc(rows, Finished))
 		}
-		if len(rows) == 0 || !pass.Has(u, b.Name, manifest.Backup) || slices.ContainsFunc(u.ServiceBackups, made) {
+		if len(rows) == 0 || !pass.HasCommand(u, b.Name, manifest.Backup) || slices.ContainsFunc(u.ServiceBackups, made) {
 			continue
 		}
 		first := slices.IndexFunc(rows, func(p model.Progress) bool {

@@ -85,7 +85,7 @@ func (v Situation) objection(id string) string {
 	}
 	var why []string
 	for _, p := range v.peers(id) {
-		spared := !Included(p) && (pass.Has(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
+		spared := !Included(p) && (pass.HasCommand(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
 		if !v.Answered[p.ID] && !spared {
 			why = append(why, v.describeUnhealthy(p.ID))
 		}

@@ -89,7 +89,7 @@ type Situation struct {
 
 // Look returns the Situation for a record and a member's observations.
 func Look(u *model.Upgrade, s Observed) Situation {
-	v := Situation{Observed: s, U: pass.Of(u, u.Pass), turn: u.Turn, whole: u}
+	v := Situation{Observed: s, U: pass.PassOf(u, u.Pass), turn: u.Turn, whole: u}
 	if own := u.TurnOf(s.Me); own != nil {
 		v.turn = own
 	}

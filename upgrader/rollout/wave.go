@@ -65,7 +65,7 @@ func (v Situation) waveSize() int {
 	if after := v.U.Options.HoldAfter; after > upgraded && v.U.Held != v.U.Runs {
 		size = min(size, after-upgraded)
 	}
-	if waiting, _ := waitingInPass(v.whole); v.U.NoReturn == nil && pass.Rule(v.U, v.U.Pass) != model.RollbackAlways {
+	if waiting, _ := waitingInPass(v.whole); v.U.NoReturn == nil && pass.RollbackRule(v.U, v.U.Pass) != model.RollbackAlways {
 		size = min(size, max(1, waiting-1))
 	}
 	return size

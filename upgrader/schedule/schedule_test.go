@@ -15,23 +15,23 @@ func TestSchedule_EarlyDueOrLate(t *testing.T) {
 	for _, c := range []struct {
 		at, window string
 		now        time.Duration // from noon
-		want       Hour
+		want       StartHour
 		due        string
 	}{
-		{"2026-11-21T12:00:00Z", "", -time.Nanosecond, Early, "2026-11-21T12:00:00Z"},
-		{"2026-11-21T12:00:00Z", "", 0, Due, "2026-11-21T12:00:00Z"},
-		{"2026-11-21T12:00:00Z", "", Grace, Due, "2026-11-21T12:00:00Z"},
-		{"2026-11-21T12:00:00Z", "", Grace + 1, Late, "2026-11-21T12:00:00Z"},
-		{"2026-11-21T13:00:00+01:00", "", 0, Due, "2026-11-21T12:00:00Z"},
+		{"2026-11-21T12:00:00Z", "", -time.Nanosecond, StartEarly, "2026-11-21T12:00:00Z"},
+		{"2026-11-21T12:00:00Z", "", 0, StartDue, "2026-11-21T12:00:00Z"},
+		{"2026-11-21T12:00:00Z", "", StartGrace, StartDue, "2026-11-21T12:00:00Z"},
+		{"2026-11-21T12:00:00Z", "", StartGrace + 1, StartLate, "2026-11-21T12:00:00Z"},
+		{"2026-11-21T13:00:00+01:00", "", 0, StartDue, "2026-11-21T12:00:00Z"},
 
 		// A start is due while its window is open, and again in the next window.
-		{"", "13:00-14:00", 0, Early, "2026-11-21T13:00:00Z"},
-		{"", "13:00-14:00", 100 * time.Minute, Due, "2026-11-21T13:40:00Z"},
-		{"", "13:00-14:00", 2 * time.Hour, Early, "2026-11-22T13:00:00Z"},
-		{"2026-11-21T13:30:00Z", "13:00-14:00", 80 * time.Minute, Early, "2026-11-21T13:30:00Z"},
-		{"2026-11-21T13:30:00Z", "13:00-14:00", 90 * time.Minute, Due, "2026-11-21T13:30:00Z"},
-		{"2026-11-21T15:00:00Z", "13:00-14:00", 90 * time.Minute, Early, "2026-11-22T13:00:00Z"},
-		{"2026-11-20T15:00:00Z", "13:00-14:00", 90 * time.Minute, Due, "2026-11-21T13:30:00Z"},
+		{"", "13:00-14:00", 0, StartEarly, "2026-11-21T13:00:00Z"},
+		{"", "13:00-14:00", 100 * time.Minute, StartDue, "2026-11-21T13:40:00Z"},
+		{"", "13:00-14:00", 2 * time.Hour, StartEarly, "2026-11-22T13:00:00Z"},
+		{"2026-11-21T13:30:00Z", "13:00-14:00", 80 * time.Minute, StartEarly, "2026-11-21T13:30:00Z"},
+		{"2026-11-21T13:30:00Z", "13:00-14:00", 90 * time.Minute, StartDue, "2026-11-21T13:30:00Z"},
+		{"2026-11-21T15:00:00Z", "13:00-14:00", 90 * time.Minute, StartEarly, "2026-11-22T13:00:00Z"},
+		{"2026-11-20T15:00:00Z", "13:00-14:00", 90 * time.Minute, StartDue, "2026-11-21T13:30:00Z"},
 	} {
 		s := &model.Schedule{At: c.at, Options: model.Options{Window: c.window}}
 		got, when, err := HourOf(s, noon().Add(c.now))
@@ -40,7 +40,7 @@ func TestSchedule_EarlyDueOrLate(t *testing.T) {
 		}
 	}
 	for _, s := range []model.Schedule{{At: "soon"}, {Options: model.Options{Window: "at night"}}} {
-		if h, _, err := HourOf(&s, noon()); h != Early || err == nil {
+		if h, _, err := HourOf(&s, noon()); h != StartEarly || err == nil {
 			t.Errorf("invalid schedule %+v: %s, %v", s, h, err)
 		}
 	}
@@ -48,14 +48,14 @@ func TestSchedule_EarlyDueOrLate(t *testing.T) {
 
 func TestText_DescribesScheduledStart(t *testing.T) {
 	s := &model.Schedule{At: "2026-11-21T13:00:00+01:00", By: "admin"}
-	if got := Text(s, noon().Add(-time.Hour)); got != "its start, scheduled by admin: at 2026-11-21T12:00:00Z" {
+	if got := ScheduleText(s, noon().Add(-time.Hour)); got != "its start, scheduled by admin: at 2026-11-21T12:00:00Z" {
 		t.Error(got)
 	}
-	if got := Text(s, noon()); got != "its start, scheduled by admin: due" {
+	if got := ScheduleText(s, noon()); got != "its start, scheduled by admin: due" {
 		t.Error(got)
 	}
 	s = &model.Schedule{By: "admin", Options: model.Options{Window: "Mon 22:00-04:00 Europe/Berlin"}}
-	if got := Text(s, noon()); got != "its start, scheduled by admin: at 2026-11-23T21:00:00Z, in the window Mon 22:00-04:00 Europe/Berlin" {
+	if got := ScheduleText(s, noon()); got != "its start, scheduled by admin: at 2026-11-23T21:00:00Z, in the window Mon 22:00-04:00 Europe/Berlin" {
 		t.Error(got)
 	}
 	if got := WindowText("12:00-13:00", noon()); got != "the window 12:00-13:00 is open until 2026-11-21T13:00:00Z" {
@@ -84,7 +84,7 @@ func TestIssues_DelayedOrDroppedSchedule(t *testing.T) {
 		{model.PhaseRolling, []string{scheduled, refused}, nil},
 	} {
 		u := &model.Upgrade{Phase: c.phase, Transcript: c.lines}
-		if got := Issues(u); !slices.Equal(got, c.want) {
+		if got := ScheduleIssues(u); !slices.Equal(got, c.want) {
 			t.Errorf("%s, %q: %q, want %q", c.phase, c.lines, got, c.want)
 		}
 	}

@@ -13,9 +13,9 @@ import (
 // Repeatable reports whether a run has failed, and was not rolled back.
 func Repeatable(up *model.Upgrade) bool { return up.Status() == "failed" && up.Back == "" }
 
-// Again returns the request that repeats a run with its options. body may replace the exclusions, and accept more findings.
-func Again(up *model.Upgrade, body []byte) (Request, error) {
-	o, err := Parse(body, time.Now())
+// RequestAgain returns the request that repeats a run with its options. body may replace the exclusions, and accept more findings.
+func RequestAgain(up *model.Upgrade, body []byte) (StartRequest, error) {
+	o, err := ParseStart(body, time.Now())
 	if err != nil {
 		return o, err
 	}

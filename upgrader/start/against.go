@@ -29,9 +29,9 @@ func InProgress(p ledger.Picture) bool {
 	return p.Upgrade != nil && p.Upgrade.Phase.Status() == "working"
 }
 
-// Against returns the effective options of a start, and the findings that follow from the records alone. If
+// CheckAgainstRecords returns the effective options of a start, and the findings that follow from the records alone. If
 // no voters are given, it skips the quorum check.
-func Against(p ledger.Picture, voters []string, o Request) (model.Options, []model.Finding) {
+func CheckAgainstRecords(p ledger.Picture, voters []string, o StartRequest) (model.Options, []model.Finding) {
 	up := p.Upgrade
 	switch {
 	case up == nil, p.Staging != nil && up.Phase == model.PhaseFinished && up.Completed:
@@ -70,14 +70,14 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	if kind.Of(up).RestartsMember {
 		found = append(found, checkQuorum(p, voters, options.Exclude)...)
 	}
-	found = slices.Concat(found, checkBeside(p, options), Ineffective(p, options))
+	found = slices.Concat(found, checkBeside(p, options), IneffectiveOptions(p, options))
 	options, ofClusters := checkClusters(p, options)
 	options, ofHolds := checkHolds(p, options, o)
 	return options, slices.Concat(found, ofClusters, ofHolds, checkApproval(p, options))
 }
 
 // resolve returns the options of a request for the run in p, with IDs in place of names and selectors.
-func (o Request) resolve(p ledger.Picture) (model.Options, []model.Finding) {
+func (o StartRequest) resolve(p ledger.Picture) (model.Options, []model.Finding) {
 	options, found := o.atLevel(p.Cluster, p.Upgrade)
 	if !kind.Of(p.Upgrade).CanRevert && !o.has("soak") {
 		options.Soak = 0
@@ -90,7 +90,7 @@ func (o Request) resolve(p ledger.Picture) (model.Options, []model.Finding) {
 
 // checkWhileRunning returns the findings for a start during a running upgrade. Such a start changes nothing,
 // so its options must match the running ones.
-func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []model.Finding {
+func checkWhileRunning(up *model.Upgrade, o StartRequest, options model.Options) []model.Finding {
 	name := kind.Of(up).Name(up.Archive)
 	if up.Stop {
 		return []model.Finding{preflight.Hard(preflight.UnderWay, name+" is being stopped", "wait until it has ended, then stage and start again")}
@@ -143,8 +143,8 @@ func Undoable(up *model.Upgrade) []model.Finding {
 	return found
 }
 
-// Binding returns a finding if the upgrade cannot be rolled back.
-func Binding(p ledger.Picture) []model.Finding {
+// NoWayBack returns a finding if the upgrade cannot be rolled back.
+func NoWayBack(p ledger.Picture) []model.Finding {
 	why := report.BoundText(p)
 	if why == "" {
 		return nil

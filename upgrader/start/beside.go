@@ -15,13 +15,13 @@ import (
 
 // Admit checks a new run against the others on record. p.Upgrade is the new run. The returned Picture lacks the runs that
 // it replaces, and beside holds the IDs of the open runs that it may join.
-func Admit(p ledger.Picture, o Request) (_ ledger.Picture, beside []string, err error) {
+func Admit(p ledger.Picture, o StartRequest) (_ ledger.Picture, beside []string, err error) {
 	up := *p.Upgrade
 	var found []model.Finding
 	up.Options, found = o.resolve(p)
 	up.Members = RowsFor(p, up.Options)
 	if up.Options.Beside() && preflight.Refuse(found) != nil {
-		return p, nil, nil // the hosts are unknown; Against reports these findings
+		return p, nil, nil // the hosts are unknown; CheckAgainstRecords reports these findings
 	}
 	if p.Staging != nil && !up.Options.Beside() {
 		return p, nil, RefuseUnlessIdle(p)

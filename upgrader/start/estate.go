@@ -78,7 +78,7 @@ func with(o model.Options, name, value string) model.Options {
 func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress) (name, why string) {
 	up, k := p.Upgrade, kind.Of(p.Upgrade)
 	for _, name := range runoption.Selection() {
-		if why, remedy := refusal(p, o, name); why != "" {
+		if why, remedy := startRefusal(p, o, name); why != "" {
 			return name, why + ": " + remedy
 		}
 	}
@@ -129,9 +129,9 @@ func checkClusters(p ledger.Picture, o model.Options) (model.Options, []model.Fi
 		const remedy = "select one whole cluster with --on; `theseus service list` shows the clusters"
 		switch {
 		case !kind.Of(&up).HasPackage:
-		case pass.Rule(&up, b.Name) != model.RollbackAlways || pass.Finalizes(&up, b.Name):
+		case pass.RollbackRule(&up, b.Name) != model.RollbackAlways || pass.Finalizes(&up, b.Name):
 			found = append(found, preflight.Hard(preflight.Options, "the upgrade of "+b.Name+" has a point of no return, which is for one cluster", remedy))
-		case clusters > 1 && pass.Has(&up, b.Name, manifest.Backup) && o.Backup != model.BackupNone:
+		case clusters > 1 && pass.HasCommand(&up, b.Name, manifest.Backup) && o.Backup != model.BackupNone:
 			found = append(found, preflight.Hard(preflight.Options, "only one cluster of "+b.Name+" would get a backup", remedy))
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // checkHolds returns a finding for each blackout and each source of alerts that would hold a run. The options gain the alerts that
 // the request accepts.
-func checkHolds(p ledger.Picture, o model.Options, q Request) (_ model.Options, found []model.Finding) {
+func checkHolds(p ledger.Picture, o model.Options, q StartRequest) (_ model.Options, found []model.Finding) {
 	if p.Holds.Empty() {
 		return o, nil
 	}
@@ -25,12 +25,12 @@ func checkHolds(p ledger.Picture, o model.Options, q Request) (_ model.Options, 
 	strict.Ignore = nil // an accepted blackout is reported too
 	now := time.Now()
 	begins := cmp.Or(q.At, now)
-	if w, err := window.Parse(o.Window); err == nil {
+	if w, err := window.ParseWindow(o.Window); err == nil {
 		begins = w.Next(begins)
 	}
 	holds := p.HoldsOnStart(strict, begins)
 	if slices.Contains(o.Ignore, model.IgnoreAlerts) {
-		o.Alerts = hold.Accepted(o, holds)
+		o.Alerts = hold.AcceptedAlerts(o, holds)
 	}
 	for _, h := range holds {
 		mayEndBefore := begins.After(now) && h.Cause != model.WaitBlackout

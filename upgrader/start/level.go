@@ -21,7 +21,7 @@ func canSoak(c model.Cluster) bool { return fsm.Gate(fsm.OpUpgradeSoak, c) == ni
 // atLevel adapts the options to the cluster's protocol level. If the level does not support a soak, the
 // default soak is dropped and the upgrade completes at once, as it did in that release. An unsupported option
 // that the operator set explicitly is refused.
-func (o Request) atLevel(c model.Cluster, up *model.Upgrade) (options model.Options, found []model.Finding) {
+func (o StartRequest) atLevel(c model.Cluster, up *model.Upgrade) (options model.Options, found []model.Finding) {
 	options = o.Options
 	refuse := func(name, remedy string) {
 		found = append(found, preflight.Hard(protocolLevel,
@@ -33,7 +33,7 @@ func (o Request) atLevel(c model.Cluster, up *model.Upgrade) (options model.Opti
 		}
 		options.Soak = 0
 	}
-	if window.Monthly(options.Window) && c.Level < fsm.EstateLevel {
+	if window.IsMonthly(options.Window) && c.Level < fsm.EstateLevel {
 		refuse("window", "name days of the week only, until an upgrade of every member to this release is completed")
 	}
 	for _, name := range slices.Sorted(maps.Keys(runoption.Of(&options))) {

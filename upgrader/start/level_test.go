@@ -22,7 +22,7 @@ func TestRequest_DependsOnProtocolLevel(t *testing.T) {
 		{`{"stall":"1m"}`, 4, DefaultSoak, true},
 		{`{"stall":"1m"}`, 5, DefaultSoak, false},
 	} {
-		request, err := Parse([]byte(c.body), time.Now())
+		request, err := ParseStart([]byte(c.body), time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,7 +34,7 @@ func TestRequest_DependsOnProtocolLevel(t *testing.T) {
 }
 
 func TestAtLevel_ObserverWaves(t *testing.T) {
-	o := Request{Options: model.Options{More: map[string]string{model.OptionMaxUnavailable: "3"}}}
+	o := StartRequest{Options: model.Options{More: map[string]string{model.OptionMaxUnavailable: "3"}}}
 	for level, refusals := range map[int]int{10: 1, 11: 0} {
 		if _, found := o.atLevel(model.Cluster{Level: level}, &model.Upgrade{}); len(found) != refusals {
 			t.Errorf("level %d: %v", level, found)

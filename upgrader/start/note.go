@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// Note returns the first transcript line of a run.
-func Note(p ledger.Picture, o model.Options, by string) string {
+// FirstNote returns the first transcript line of a run.
+func FirstNote(p ledger.Picture, o model.Options, by string) string {
 	verb := schedule.NoteStarted
 	if p.Upgrade.Runs > 0 {
 		verb += " again"
@@ -99,8 +99,8 @@ func completionText(p ledger.Picture, o model.Options) string {
 	return "completes immediately at the end, and cannot be rolled back after that"
 }
 
-// Accepted describes the findings that the operator ignored, for the transcript.
-func Accepted(by string, found []model.Finding) string {
+// AcceptedFindings describes the findings that the operator ignored, for the transcript.
+func AcceptedFindings(by string, found []model.Finding) string {
 	var accepted []string
 	for _, f := range found {
 		if !f.Ignored {

@@ -26,16 +26,16 @@ func differingOptions(a, b model.Options) (names []string) {
 	return names
 }
 
-// Ineffective returns findings for options that can have no effect on this upgrade, so that they are not
+// IneffectiveOptions returns findings for options that can have no effect on this upgrade, so that they are not
 // silently ignored.
-func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
+func IneffectiveOptions(p ledger.Picture, o model.Options) (found []model.Finding) {
 	add := func(option, why, remedy string) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
-	up, k := pass.Shown(p.Upgrade), kind.Of(p.Upgrade)
-	for _, option := range runoption.Table {
-		if why, remedy := refusal(p, o, option.Name); why != "" && option.Group != runoption.Selecting { // see selectHosts
-			add(option.Name, why, remedy)
+	up, k := pass.ShownPass(p.Upgrade), kind.Of(p.Upgrade)
+	for _, opt := range runoption.Table {
+		if why, remedy := startRefusal(p, o, opt.Name); why != "" && opt.Group != runoption.Selecting { // see selectHosts
+			add(opt.Name, why, remedy)
 		}
 	}
 	if !k.CanRevert && o.OnFailure == model.OnFailureRollback {
@@ -82,8 +82,8 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	return found
 }
 
-// refusal explains why an option in o.More has no effect on p's run. why is "" if the option is absent or effective.
-func refusal(p ledger.Picture, o model.Options, name string) (why, remedy string) {
+// startRefusal explains why an option in o.More has no effect on p's run. why is "" if the option is absent or effective.
+func startRefusal(p ledger.Picture, o model.Options, name string) (why, remedy string) {
 	if o.More[name] == "" {
 		return "", ""
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Body is the JSON body of a start request.
-type Body struct {
+// StartBody is the JSON body of a start request.
+type StartBody struct {
 	Deadline  *string  `json:"deadline"`
 	Probation *string  `json:"probation"`
 	Soak      *string  `json:"soak"`
@@ -55,8 +55,8 @@ type Body struct {
 	More map[string]string `json:"more,omitempty"`
 }
 
-// Request is a parsed start request, not yet checked against the cluster.
-type Request struct {
+// StartRequest is a parsed start request, not yet checked against the cluster.
+type StartRequest struct {
 	Options    model.Options // without Exclude
 	At         time.Time     // zero to start at once
 	Exclude    []string      // names or IDs; nil if not given
@@ -72,13 +72,13 @@ const (
 	pastTolerance = time.Minute
 )
 
-// Parse parses a start request. An empty body selects the defaults.
-func Parse(body []byte, now time.Time) (Request, error) {
-	o := Request{Options: Defaults()}
+// ParseStart parses a start request. An empty body selects the defaults.
+func ParseStart(body []byte, now time.Time) (StartRequest, error) {
+	o := StartRequest{Options: DefaultOptions()}
 	if len(bytes.TrimSpace(body)) == 0 {
 		return o, nil
 	}
-	var r Body
+	var r StartBody
 	if err := strictjson.Decode(body, &r); err != nil {
 		return o, model.Problemf(model.Malformed, "read the run options as JSON: %v", err)
 	}
@@ -103,13 +103,13 @@ func Parse(body []byte, now time.Time) (Request, error) {
 	return o, o.parseSchedule(r, now)
 }
 
-// Defaults returns the default run options.
-func Defaults() model.Options {
+// DefaultOptions returns the default run options.
+func DefaultOptions() model.Options {
 	return model.Options{Deadline: rollout.DefaultDeadline, Probation: rollout.DefaultProbation, Soak: DefaultSoak}
 }
 
 // has reports whether an option was given, ignoring case as encoding/json does.
-func (o Request) has(name string) bool {
+func (o StartRequest) has(name string) bool {
 	return slices.ContainsFunc(o.givenNames, func(option string) bool { return strings.EqualFold(option, name) })
 }
 
@@ -133,7 +133,7 @@ func givenOptions(body []byte) (names []string, err error) {
 }
 
 // checkedValues returns the options of a request, in the form in which a run records them.
-func (r Body) checkedValues() (runoption.Values, error) {
+func (r StartBody) checkedValues() (runoption.Values, error) {
 	for name, text := range r.More {
 		if !runoption.Named(name).SentInMore() {
 			return nil, model.Problemf(model.Malformed, "read the run options as JSON: unknown field %.64q in more", name)
@@ -145,14 +145,14 @@ func (r Body) checkedValues() (runoption.Values, error) {
 	values := runoption.Of(&r)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		o := runoption.Named(name)
-		if err := optiontext.Check(o, values.Text(name)); err != nil {
+		if err := optiontext.CheckOption(o, values.Text(name)); err != nil {
 			return nil, model.Problemf(model.Malformed, "run option %s: %v", name, err)
 		}
 		if o.Type == runoption.Choice && values.Text(name) == o.Choices[0] {
 			delete(values, name)
 		}
 	}
-	return optiontext.Respell(values, timetext.InHours), nil
+	return optiontext.RespellOptions(values, timetext.InHours), nil
 }
 
 func refuseEmpty(name string) error {
@@ -160,7 +160,7 @@ func refuseEmpty(name string) error {
 }
 
 // dropSoak removes the default soak from an upgrade that an operator completes, and refuses a given one.
-func (r Body) dropSoak(o *model.Options) error {
+func (r StartBody) dropSoak(o *model.Options) error {
 	waits := "hold"
 	if o.Mode == model.ModeBackground {
 		waits = "mode background"
@@ -176,7 +176,7 @@ func (r Body) dropSoak(o *model.Options) error {
 }
 
 // parseIgnore sets the accepted findings, each once.
-func (r Body) parseIgnore(o *model.Options) error {
+func (r StartBody) parseIgnore(o *model.Options) error {
 	o.Ignore = nil
 	for _, name := range r.Ignore {
 		if !slices.Contains(preflight.Ignorable(), name) {
@@ -190,11 +190,11 @@ func (r Body) parseIgnore(o *model.Options) error {
 }
 
 // parseSchedule parses the start time and window. A time that has just passed means now.
-func (o *Request) parseSchedule(r Body, now time.Time) error {
+func (o *StartRequest) parseSchedule(r StartBody, now time.Time) error {
 	if r.Window != "" {
-		text, err := timetext.Window(r.Window)
+		text, err := timetext.NormalWindow(r.Window)
 		if err == nil {
-			_, err = window.Parse(text)
+			_, err = window.ParseWindow(text)
 		}
 		if err != nil {
 			return model.Problemf(model.Malformed, "run option window: %v", err)

@@ -15,27 +15,27 @@ import (
 
 func TestRunOptions(t *testing.T) {
 	now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
-	defaults := Request{Options: model.Options{Deadline: time.Hour, Probation: 10 * time.Second, Soak: 30 * time.Minute}}
-	with := func(change func(*Request)) Request {
+	defaults := StartRequest{Options: model.Options{Deadline: time.Hour, Probation: 10 * time.Second, Soak: 30 * time.Minute}}
+	with := func(change func(*StartRequest)) StartRequest {
 		o := defaults
 		change(&o)
 		return o
 	}
 	for _, c := range []struct {
 		body string
-		want Request
+		want StartRequest
 		kind model.Kind
 	}{
 		{"", defaults, ""},
 		{" \n", defaults, ""},
 		{"{}", defaults, ""},
-		{`{"deadline":"2h","probation":"0s"}`, with(func(o *Request) { o.Options.Deadline, o.Options.Probation = 2*time.Hour, 0 }), ""},
+		{`{"deadline":"2h","probation":"0s"}`, with(func(o *StartRequest) { o.Options.Deadline, o.Options.Probation = 2*time.Hour, 0 }), ""},
 		{`{"onFailure":"halt","mode":"complete","hold":false,"ignore":[],"force":false,"at":null,"window":null}`, defaults, ""},
-		{`{"exclude":[]}`, with(func(o *Request) { o.Exclude = []string{} }), ""},
-		{`{"exclude":["n3"]}`, with(func(o *Request) { o.Exclude = []string{"n3"} }), ""},
-		{`{"at":"2026-11-21T23:00:00+01:00"}`, with(func(o *Request) { o.At = now.Add(10 * time.Hour) }), ""},
-		{`{"at":"2026-11-21T12:00:00.5Z"}`, with(func(o *Request) { o.At = now.Add(time.Second / 2) }), ""},
-		{`{"at":"2026-12-21T12:00:00Z"}`, with(func(o *Request) { o.At = now.Add(maxScheduleAhead) }), ""},
+		{`{"exclude":[]}`, with(func(o *StartRequest) { o.Exclude = []string{} }), ""},
+		{`{"exclude":["n3"]}`, with(func(o *StartRequest) { o.Exclude = []string{"n3"} }), ""},
+		{`{"at":"2026-11-21T23:00:00+01:00"}`, with(func(o *StartRequest) { o.At = now.Add(10 * time.Hour) }), ""},
+		{`{"at":"2026-11-21T12:00:00.5Z"}`, with(func(o *StartRequest) { o.At = now.Add(time.Second / 2) }), ""},
+		{`{"at":"2026-12-21T12:00:00Z"}`, with(func(o *StartRequest) { o.At = now.Add(maxScheduleAhead) }), ""},
 		{`{"at":"2026-11-21T11:59:00Z"}`, defaults, ""}, // a time that has just passed means now
 		{`{"at":"2026-11-21T11:58:59Z"}`, defaults, model.Refused},
 		{`{"at":"1999-01-01T00:00:00Z"}`, defaults, model.Refused},
@@ -44,7 +44,7 @@ func TestRunOptions(t *testing.T) {
 		{`{"mode":""}`, defaults, model.Malformed},
 		{`{"hold":true,"hold":false}`, defaults, model.Malformed},
 		{`{"hold":true,"HOLD":false}`, defaults, model.Malformed},
-		{`{"window":"Sat 22:00-04:00 UTC"}`, with(func(o *Request) { o.Options.Window = "Sat 22:00-04:00 UTC" }), ""},
+		{`{"window":"Sat 22:00-04:00 UTC"}`, with(func(o *StartRequest) { o.Options.Window = "Sat 22:00-04:00 UTC" }), ""},
 		{`{"deadline":"soon"}`, defaults, model.Malformed},
 		{`{"deadline":"0s"}`, defaults, model.Malformed},
 		{`{"probation":"-1s"}`, defaults, model.Malformed},
@@ -58,19 +58,19 @@ func TestRunOptions(t *testing.T) {
 		{`{} {}`, defaults, model.Malformed},
 		{`{"hold":true,"hold":false}`, defaults, model.Malformed},
 		{`[]`, defaults, model.Malformed},
-		{`{"hold":true,"holdAfter":2}`, with(func(o *Request) { o.Options.Hold, o.Options.HoldAfter, o.Options.Soak = true, 2, 0 }), ""},
-		{`{"force":true}`, with(func(o *Request) { o.Options.Force = true }), ""},
-		{`{"onFailure":"rollback"}`, with(func(o *Request) { o.Options.OnFailure = "rollback" }), ""},
-		{`{"ignore":["quorum"]}`, with(func(o *Request) { o.Options.Ignore = []string{"quorum"} }), ""},
-		{`{"await":"30m"}`, with(func(o *Request) { o.Options.Await = 30 * time.Minute }), ""},
+		{`{"hold":true,"holdAfter":2}`, with(func(o *StartRequest) { o.Options.Hold, o.Options.HoldAfter, o.Options.Soak = true, 2, 0 }), ""},
+		{`{"force":true}`, with(func(o *StartRequest) { o.Options.Force = true }), ""},
+		{`{"onFailure":"rollback"}`, with(func(o *StartRequest) { o.Options.OnFailure = "rollback" }), ""},
+		{`{"ignore":["quorum"]}`, with(func(o *StartRequest) { o.Options.Ignore = []string{"quorum"} }), ""},
+		{`{"await":"30m"}`, with(func(o *StartRequest) { o.Options.Await = 30 * time.Minute }), ""},
 		{`{"await":"-1s"}`, defaults, model.Malformed},
 		{`{"holdAfter":-1}`, defaults, model.Malformed},
 		{`{"onFailure":"explode"}`, defaults, model.Malformed},
 		{`{"ignore":["disk"]}`, defaults, model.Refused},
-		{`{"mode":"background","throttle":500}`, with(func(o *Request) { o.Options.Mode, o.Options.Throttle, o.Options.Soak = "background", 500, 0 }), ""},
-		{`{"soak":"0"}`, with(func(o *Request) { o.Options.Soak = 0 }), ""},
+		{`{"mode":"background","throttle":500}`, with(func(o *StartRequest) { o.Options.Mode, o.Options.Throttle, o.Options.Soak = "background", 500, 0 }), ""},
+		{`{"soak":"0"}`, with(func(o *StartRequest) { o.Options.Soak = 0 }), ""},
 		{`{"soak":"30m"}`, defaults, ""},
-		{`{"soak":"1h","hold":false}`, with(func(o *Request) { o.Options.Soak = time.Hour }), ""},
+		{`{"soak":"1h","hold":false}`, with(func(o *StartRequest) { o.Options.Soak = time.Hour }), ""},
 		{`{"soak":"-1s"}`, defaults, model.Malformed},
 		{`{"soak":"169h"}`, defaults, model.Malformed},
 		{`{"soak":"1h","hold":true}`, defaults, model.Malformed},
@@ -79,7 +79,7 @@ func TestRunOptions(t *testing.T) {
 		{`{"mode":"slowly"}`, defaults, model.Malformed},
 		{`{"throttle":-1}`, defaults, model.Malformed},
 	} {
-		got, err := Parse([]byte(c.body), now)
+		got, err := ParseStart([]byte(c.body), now)
 		got.givenNames = nil
 		if model.KindOf(err) != c.kind || err == nil && !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v and %v, want %+v and kind %q", c.body, got, err, c.want, c.kind)
@@ -134,7 +134,7 @@ func TestParse_StartTimeInPast(t *testing.T) {
 	for at, want := range map[string]string{
 		"2026-11-21T08:30:00Z": "was 3h30m ago", "2026-11-21T11:57:30Z": "was 2m ago", "2025-11-21T12:00:00Z": "was 365 days ago",
 	} {
-		if _, err := Parse([]byte(`{"at":"`+at+`"}`), now); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseStart([]byte(`{"at":"`+at+`"}`), now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("at %s: %v", at, err)
 		}
 	}
@@ -142,11 +142,11 @@ func TestParse_StartTimeInPast(t *testing.T) {
 
 func TestParse_IgnoreAcceptsOnlyKnownFindings(t *testing.T) {
 	var o model.Options
-	if err := (Body{Ignore: []string{"clock-offset", "quorum", "clock-offset"}}).parseIgnore(&o); err != nil || len(o.Ignore) != 2 {
+	if err := (StartBody{Ignore: []string{"clock-offset", "quorum", "clock-offset"}}).parseIgnore(&o); err != nil || len(o.Ignore) != 2 {
 		t.Errorf("%v, %v", o.Ignore, err)
 	}
 	for _, name := range []string{"disk", "trial", "all", ""} {
-		err := Body{Ignore: []string{name}}.parseIgnore(&o)
+		err := StartBody{Ignore: []string{name}}.parseIgnore(&o)
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "valid names are alerts, backup, blackout, boot, check") {
 			t.Errorf("%q: %v", name, err)
 		}
@@ -156,7 +156,7 @@ func TestParse_IgnoreAcceptsOnlyKnownFindings(t *testing.T) {
 func TestNote_MentionsForce(t *testing.T) {
 	p := ledger.Picture{Upgrade: &model.Upgrade{}}
 	for _, forced := range []bool{false, true} {
-		if note := Note(p, model.Options{Force: forced}, "admin"); strings.Contains(note, "--force") != forced {
+		if note := FirstNote(p, model.Options{Force: forced}, "admin"); strings.Contains(note, "--force") != forced {
 			t.Errorf("forced: %t, and it says %s", forced, note)
 		}
 	}
@@ -165,7 +165,7 @@ func TestNote_MentionsForce(t *testing.T) {
 func TestNote_CountsPercentage(t *testing.T) {
 	p := ledger.Picture{Upgrade: &model.Upgrade{}, Members: map[string]model.Member{"a": {}, "b": {}, "c": {}, "d": {}, "e": {}, "f": {}}}
 	o := model.Options{More: map[string]string{model.OptionMaxUnavailable: "25%"}}
-	if note := Note(p, o, "admin"); !strings.Contains(note, "max-unavailable 25% (1 of 6 members)") {
+	if note := FirstNote(p, o, "admin"); !strings.Contains(note, "max-unavailable 25% (1 of 6 members)") {
 		t.Errorf("it says %s", note)
 	}
 }
@@ -174,7 +174,7 @@ func TestIgnore_SuggestsName(t *testing.T) {
 	for name, want := range map[string]string{
 		"unhelthy": "did you mean unhealthy?", "Failed_Update": "did you mean failed-update?", "weather": "ignored; valid names are",
 	} {
-		_, err := Parse([]byte(`{"ignore":["`+name+`"]}`), time.Now())
+		_, err := ParseStart([]byte(`{"ignore":["`+name+`"]}`), time.Now())
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
 		}
@@ -196,7 +196,7 @@ func TestExclude_NamesHosts(t *testing.T) {
 func TestAgain_WorkingRunNamesRemedy(t *testing.T) {
 	up := &model.Upgrade{ID: "r", Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
 	for name, want := range map[string]string{"unapproved": "theseus run approve r", "quorum": "blackout, alerts, network"} {
-		if _, err := Again(up, []byte(`{"ignore": ["`+name+`"]}`)); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), want) {
+		if _, err := RequestAgain(up, []byte(`{"ignore": ["`+name+`"]}`)); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

@@ -16,7 +16,7 @@ const (
 
 // Exec answers Digital Rebar's request that one member upgrade itself. Members act on the record, not on
 // messages, so it only reports the recorded state.
-func (r *Reader) Exec() (ExecAnswer, error) {
+func (r *Status) Exec() (ExecAnswer, error) {
 	p, err := r.look()
 	if err != nil {
 		return 0, err

@@ -25,27 +25,27 @@ type Records interface {
 	Applied() uint64
 }
 
-// Cluster is the Reader's interface to the cluster.
-type Cluster interface {
+// StatusCluster is the Status's interface to the cluster.
+type StatusCluster interface {
 	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
 	Unable() map[string]string
 	// NoLeader returns why this member knows no leader, with a remedy, or "" if it knows one.
 	NoLeader() string
 }
 
-// Comparer compares the members' records.
-type Comparer interface {
+// StatusComparer compares the members' records.
+type StatusComparer interface {
 	// Differ returns, by ID, the members whose records differ, each with a remedy. The key "" stands for all
 	// members.
 	Differ() map[string]string
 }
 
-// Config holds a Reader's dependencies.
-type Config struct {
+// StatusConfig holds a Status's dependencies.
+type StatusConfig struct {
 	Self     model.Member
 	Records  Records
-	Cluster  Cluster
-	Comparer Comparer
+	Cluster  StatusCluster
+	Comparer StatusComparer
 	// Actions returns the operations that an operator can request now.
 	Actions func(ledger.Picture) []runview.Action
 	// Notifications returns the problems with sending notifications.
@@ -60,16 +60,18 @@ type Config struct {
 	Companions func(ledger.Picture) []string
 }
 
-// Reader answers queries from this member's records. It is safe for concurrent use.
-type Reader struct {
-	Config
+// Status answers queries from this member's records. It is safe for concurrent use.
+type Status struct {
+	StatusConfig
 
 	mu       sync.Mutex          // guards rendered
 	rendered map[string]rendered // by the name of the run; "" is the tracking profile
 }
 
-// New returns a Reader.
-func New(c Config) *Reader { return &Reader{Config: c, rendered: map[string]rendered{}} }
+// NewStatus returns a Status.
+func NewStatus(c StatusConfig) *Status {
+	return &Status{StatusConfig: c, rendered: map[string]rendered{}}
+}
 
 // rendered is a cached tracking profile, with the log index and member states that it was rendered for.
 type rendered struct {
@@ -86,14 +88,14 @@ func (r rendered) isFresh() bool {
 	return time.Since(r.at) < time.Second && !report.Outlived(r.profile)
 }
 
-func (r *Reader) look() (ledger.Picture, error) { return ledger.Ledger{Records: r.Records}.Look() }
+func (r *Status) look() (ledger.Picture, error) { return ledger.Ledger{Records: r.Records}.Look() }
 
 // Profile returns the tracking profile, or a NotFound problem if nothing is staged. It is cached until the
 // records change, so the caller must not modify it.
-func (r *Reader) Profile() (model.Profile, error) { return r.ProfileOf("") }
+func (r *Status) Profile() (model.Profile, error) { return r.ProfileOf("") }
 
 // ProfileOf is like Profile for the run with an ID or a digest, which may be in the history.
-func (r *Reader) ProfileOf(name string) (model.Profile, error) {
+func (r *Status) ProfileOf(name string) (model.Profile, error) {
 	index, unable, noLeader := r.Records.Applied(), r.unable(), r.Cluster.NoLeader()
 	r.mu.Lock()
 	maps.DeleteFunc(r.rendered, func(_ string, old rendered) bool { return old.index != index })
@@ -113,7 +115,7 @@ func (r *Reader) ProfileOf(name string) (model.Profile, error) {
 }
 
 // Runs returns the runs on record, newest first. The history, which may hold megabytes, is optional.
-func (r *Reader) Runs(withHistory bool) ([]model.Run, error) {
+func (r *Status) Runs(withHistory bool) ([]model.Run, error) {
 	p, err := r.look()
 	if err != nil {
 		return nil, err
@@ -132,7 +134,7 @@ func (r *Reader) Runs(withHistory bool) ([]model.Run, error) {
 	return report.Runs(p, past), err
 }
 
-func (r *Reader) renderPast(p ledger.Picture, name string) (model.Profile, error) {
+func (r *Status) renderPast(p ledger.Picture, name string) (model.Profile, error) {
 	past, err := r.past()
 	if err != nil {
 		return model.Profile{}, err
@@ -150,7 +152,7 @@ func (r *Reader) renderPast(p ledger.Picture, name string) (model.Profile, error
 	return model.Profile{}, report.RefuseUnknownRun(name)
 }
 
-func (r *Reader) render(name string, unable map[string]string, noLeader string) (model.Profile, error) {
+func (r *Status) render(name string, unable map[string]string, noLeader string) (model.Profile, error) {
 	p, err := r.look()
 	if err != nil {
 		return model.Profile{}, err
@@ -189,7 +191,7 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 }
 
 // forRun adds the records that explain the result of a run, and say whether it needs a person.
-func (r *Reader) forRun(p ledger.Picture, up *model.Upgrade) (ledger.Picture, error) {
+func (r *Status) forRun(p ledger.Picture, up *model.Upgrade) (ledger.Picture, error) {
 	p, err := report.WithAlarms(p, r.Records, r.Calls, up)
 	if err != nil {
 		return p, err
@@ -199,7 +201,7 @@ func (r *Reader) forRun(p ledger.Picture, up *model.Upgrade) (ledger.Picture, er
 }
 
 // Issues returns the cluster's problems, whether or not an upgrade is staged.
-func (r *Reader) Issues() ([]string, error) {
+func (r *Status) Issues() ([]string, error) {
 	p, err := r.look()
 	if err != nil {
 		return nil, err
@@ -213,7 +215,7 @@ func (r *Reader) Issues() ([]string, error) {
 }
 
 // ServiceCalls returns those Issues about the services' data that wait for a person.
-func (r *Reader) ServiceCalls() ([]string, error) {
+func (r *Status) ServiceCalls() ([]string, error) {
 	p, err := r.look()
 	if err != nil {
 		return nil, err
@@ -239,7 +241,7 @@ func rootNotes(p ledger.Picture) (notes []string) {
 }
 
 // Figures returns the metrics of the cluster and its upgrade.
-func (r *Reader) Figures() (report.Figures, error) {
+func (r *Status) Figures() (report.Figures, error) {
 	p, err := r.look()
 	if err != nil {
 		return report.Figures{}, err
@@ -261,7 +263,7 @@ func (r *Reader) Figures() (report.Figures, error) {
 }
 
 // down marks the IDs of the members that the leader has announced as down. A scrape cannot wait for pings.
-func (r *Reader) down() (map[string]bool, error) {
+func (r *Status) down() (map[string]bool, error) {
 	down := map[string]bool{}
 	return down, r.Records.View(func(v *fsm.View) error {
 		troubles, err := v.Troubles()
@@ -275,11 +277,11 @@ func (r *Reader) down() (map[string]bool, error) {
 }
 
 // Progress reports the migrations of the recorded upgrade, or of the previous one; see report.WithData.
-func (r *Reader) Progress() (model.MigrationReport, error) { return r.dataReport(report.WithData) }
+func (r *Status) Progress() (model.MigrationReport, error) { return r.dataReport(report.WithData) }
 
 // Features lists this version's features, and why any of them are off. A feature is usable only if the
 // leader's version has it.
-func (r *Reader) Features() ([]model.Feature, error) {
+func (r *Status) Features() ([]model.Feature, error) {
 	p, err := r.look()
 	if err != nil {
 		return nil, err
@@ -301,7 +303,7 @@ func (r *Reader) Features() ([]model.Feature, error) {
 
 // dataReport returns the progress of an upgrade's migrations. It reads the jobs before the upgrade record, so
 // that the upgrade record includes the result of every job that was seen to have ended.
-func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.MigrationReport, err error) {
+func (r *Status) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.MigrationReport, err error) {
 	all, err := fsm.Read(r.Records, (*fsm.View).Jobs)
 	if err != nil {
 		return m, err
@@ -314,7 +316,7 @@ func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.Mig
 }
 
 // expected returns report.EndOfTurns for a running upgrade or rollback, or "".
-func (r *Reader) expected(p ledger.Picture) (end string, err error) {
+func (r *Status) expected(p ledger.Picture) (end string, err error) {
 	up := p.Upgrade
 	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p) {
 		return "", nil
@@ -329,8 +331,8 @@ func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	return report.EndOfTurns(p, past, time.Now()), err
 }
 
-// Plan returns the upgrade path from the cluster version to the version to; see plan.To.
-func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
+// Plan returns the upgrade path from the cluster version to the version to; see plan.PlanTo.
+func (r *Status) Plan(to string, known []string) (model.Plan, error) {
 	p, err := r.look()
 	if err != nil {
 		return model.Plan{}, err
@@ -339,7 +341,7 @@ func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
 	if err != nil {
 		return model.Plan{}, err
 	}
-	made, err := plan.To(p, past, to, known)
+	made, err := plan.PlanTo(p, past, to, known)
 	if err == nil && made.Service != "" && r.Companions != nil {
 		made.Warn = append(made.Warn, r.Companions(p)...)
 	}
@@ -347,12 +349,12 @@ func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
 }
 
 // past returns the ended upgrades, newest first.
-func (r *Reader) past() (all []model.Upgrade, err error) {
+func (r *Status) past() (all []model.Upgrade, err error) {
 	return fsm.Read(r.Records, (*fsm.View).History)
 }
 
 // forDisplay adds the fields of p that are only for display.
-func (r *Reader) forDisplay(p ledger.Picture, unable map[string]string) (ledger.Picture, error) {
+func (r *Status) forDisplay(p ledger.Picture, unable map[string]string) (ledger.Picture, error) {
 	p.Unable = unable
 	p, err := ledger.Ledger{Records: r.Records}.WithFormer(p)
 	if err != nil {
@@ -363,7 +365,7 @@ func (r *Reader) forDisplay(p ledger.Picture, unable map[string]string) (ledger.
 
 // unable returns, by ID, why members cannot work or how their records differ. The key "" stands for all
 // members.
-func (r *Reader) unable() map[string]string {
+func (r *Status) unable() map[string]string {
 	all := maps.Clone(r.Cluster.Unable())
 	for id, what := range r.Comparer.Differ() {
 		if all == nil {

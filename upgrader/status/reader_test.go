@@ -20,8 +20,8 @@ type fakeCluster struct{ unable map[string]string }
 func (s fakeCluster) Unable() map[string]string { return s.unable }
 func (fakeCluster) NoLeader() string            { return "" }
 
-// readerAfter returns a Reader of two members, after more commands.
-func readerAfter(t *testing.T, more ...fsm.Command) *Reader {
+// readerAfter returns a Status of two members, after more commands.
+func readerAfter(t *testing.T, more ...fsm.Command) *Status {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func readerAfter(t *testing.T, more ...fsm.Command) *Reader {
 			t.Fatalf("%s: %v", c.Op, a.Err())
 		}
 	}
-	return New(Config{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
+	return NewStatus(StatusConfig{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
 		Cluster: fakeCluster{}, Actions: func(ledger.Picture) []runview.Action { return nil }})
 }
 

@@ -7,24 +7,24 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kind classifies a transcript line.
-type Kind string
+// LineKind classifies a transcript line.
+type LineKind string
 
 const (
-	KindPhase     Kind = "phase"     // the upgrade changed its phase
-	KindStep      Kind = "step"      // a member changed its step
-	KindHandOver  Kind = "hand-over" // leadership was transferred
-	KindMigration Kind = "migration" // an event of a data migration
-	KindNote      Kind = "note"      // any other line; it may name a member
+	KindPhase     LineKind = "phase"     // the upgrade changed its phase
+	KindStep      LineKind = "step"      // a member changed its step
+	KindHandOver  LineKind = "hand-over" // leadership was transferred
+	KindMigration LineKind = "migration" // an event of a data migration
+	KindNote      LineKind = "note"      // any other line; it may name a member
 )
 
 // Line is a transcript line, with the cluster's state after it.
 type Line struct {
-	At     string `json:"at"` // RFC 3339
-	Kind   Kind   `json:"kind"`
-	Member string `json:"member,omitempty"` // name; absent for a line about the whole cluster
-	Text   string `json:"text"`             // the line without its timestamp
-	Shown  string `json:"shown"`            // Text for people, or "" for an internal step
+	At     string   `json:"at"` // RFC 3339
+	Kind   LineKind `json:"kind"`
+	Member string   `json:"member,omitempty"` // name; absent for a line about the whole cluster
+	Text   string   `json:"text"`             // the line without its timestamp
+	Shown  string   `json:"shown"`            // Text for people, or "" for an internal step
 
 	Phase  model.Phase `json:"phase,omitempty"`  // of the upgrade; absent if no remaining line gives it
 	Step   model.Step  `json:"step,omitempty"`   // of the member; absent if it has had none since the run or rollback began
@@ -46,9 +46,9 @@ func (l Line) Begins() bool {
 	return l.Kind == KindPhase && (l.Phase == model.PhaseChecking || l.Phase == model.PhaseReverting)
 }
 
-// Read returns the transcript of an upgrade, oldest line first. names holds the current members' names, which
+// ReadTranscript returns the transcript of an upgrade, oldest line first. names holds the current members' names, which
 // are used to attribute notes that have no event.
-func Read(up *model.Upgrade, names []string) []Line {
+func ReadTranscript(up *model.Upgrade, names []string) []Line {
 	lines, known := make([]Line, len(up.Transcript)), map[string]bool{}
 	for _, name := range names {
 		known[name] = true
@@ -77,7 +77,7 @@ func Read(up *model.Upgrade, names []string) []Line {
 
 func lineOf(at, text string, e model.LineEvent) Line {
 	l := Line{At: at, Text: text, Shown: shown(text, e),
-		Kind: Kind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
+		Kind: LineKind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
 		pauses: e.Kind == model.LinePause, Completed: e.Kind == model.LineComplete}
 	if l.pauses || l.Completed {
 		l.Kind = KindNote

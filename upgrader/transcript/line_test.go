@@ -45,7 +45,7 @@ func TestRead_ParsesTranscriptLines(t *testing.T) {
 	}
 	up := &model.Upgrade{Transcript: sampleLines, Archive: model.Archive{Migrations: []model.Migration{{Name: "move"}}}}
 	var got []string
-	for i, l := range Read(up, []string{"n1", "n2"}) {
+	for i, l := range ReadTranscript(up, []string{"n1", "n2"}) {
 		got = append(got, strings.Join([]string{string(l.Kind), l.Member, string(l.Phase), string(l.Step), l.Leader}, "|"))
 		if l.At+" "+l.Text != sampleLines[i] {
 			t.Errorf("%q has become %+v", sampleLines[i], l)
@@ -71,7 +71,7 @@ func TestStepDurations_ReadFromTranscript(t *testing.T) {
 		"2026-12-01T11:00:20Z rolled back to 1.0.0, as admin requested",
 	}}
 	want := map[model.Phase]time.Duration{model.PhaseChecking: 3 * time.Second, model.PhaseVerifying: 200 * time.Millisecond}
-	if diff := cmp.Diff(want, Spent(Read(up, nil))); diff != "" {
+	if diff := cmp.Diff(want, PhaseTimes(ReadTranscript(up, nil))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -53,9 +53,9 @@ func setLeader(lines []Line, leader string) {
 	}
 }
 
-// Spent returns the duration of each phase, measured the last time that the upgrade advanced from it. Phases
+// PhaseTimes returns the duration of each phase, measured the last time that the upgrade advanced from it. Phases
 // that include a pause are omitted, since their duration depends on the operator.
-func Spent(lines []Line) map[model.Phase]time.Duration {
+func PhaseTimes(lines []Line) map[model.Phase]time.Duration {
 	all, began, paused := map[model.Phase]time.Duration{}, Line{}, false
 	for _, l := range lines {
 		if l.Kind != KindPhase {

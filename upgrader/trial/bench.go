@@ -16,7 +16,7 @@ import (
 
 // workspace holds the files and expected results of one trial run.
 type workspace struct {
-	Config
+	TrialConfig
 	dir        string
 	executable string
 	version    string        // the version that the binary must report

@@ -19,19 +19,19 @@ type check struct{ records, commands string }
 
 // run has the binary read the current records, replay the commands since the staging, and run the scenario
 // unless the two versions already agree on it.
-func (b *workspace) run(ctx context.Context) Result {
+func (b *workspace) run(ctx context.Context) TrialResult {
 	if err := b.commands.Sampled(b.index, b.samples).WriteFile(b.path(fileCommands)); err != nil {
-		return Result{Findings: []string{err.Error()}}
+		return TrialResult{Findings: []string{err.Error()}}
 	}
 	scenario, err := b.prepareScenario()
 	if err != nil {
-		return Result{Findings: []string{err.Error()}}
+		return TrialResult{Findings: []string{err.Error()}}
 	}
 	inputs := []check{{fileNow, ""}, {fileStaged, fileCommands}}
 	if scenario != nil {
 		inputs = append(inputs, check{fileBlank, fileScenario})
 	}
-	var reports []selfcheck.Report
+	var reports []selfcheck.SelfCheckReport
 	var want replay.Replayed
 	both, ctx := errgroup.WithContext(ctx) // in parallel, because the self-check is usually a single process
 	both.Go(func() (err error) {
@@ -45,15 +45,15 @@ func (b *workspace) run(ctx context.Context) Result {
 		return err
 	})
 	if err := both.Wait(); err != nil {
-		return Result{Findings: []string{err.Error()}}
+		return TrialResult{Findings: []string{err.Error()}}
 	}
 	if found := b.readFindings(reports[0]); len(found) > 0 {
-		return Result{Findings: found}
+		return TrialResult{Findings: found}
 	}
 	if !reports[0].Replays() {
-		return Result{Note: fmt.Sprintf("records only, no replay: the self-check of %s uses an older format", reports[0].Version)}
+		return TrialResult{Note: fmt.Sprintf("records only, no replay: the self-check of %s uses an older format", reports[0].Version)}
 	}
-	t := Result{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), Outgrown: b.outgrown}
+	t := TrialResult{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), Outgrown: b.outgrown}
 	if scenario != nil && len(t.Findings) == 0 {
 		t.Findings = b.scenarioFindings(reports[2], scenario, want)
 		if len(t.Findings) == 0 {
@@ -64,7 +64,7 @@ func (b *workspace) run(ctx context.Context) Result {
 }
 
 // selfChecks has the binary run all checks, in one process if it supports that.
-func (b *workspace) selfChecks(ctx context.Context, all []check) ([]selfcheck.Report, error) {
+func (b *workspace) selfChecks(ctx context.Context, all []check) ([]selfcheck.SelfCheckReport, error) {
 	last, err := b.selfCheck(ctx, all...)
 	if ended := new(exec.ExitError); len(last) == len(all) || err != nil && !errors.As(err, &ended) {
 		return last, err
@@ -88,7 +88,7 @@ func (b *workspace) selfChecks(ctx context.Context, all []check) ([]selfcheck.Re
 	return append(reports, last...), nil
 }
 
-func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]selfcheck.Report, error) {
+func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]selfcheck.SelfCheckReport, error) {
 	var args []string
 	for _, c := range checks {
 		args = append(args, "--records", b.path(c.records))
@@ -97,7 +97,7 @@ func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]selfcheck
 		}
 	}
 	args = append(append(args, "--"), b.Argv[1:]...)
-	reports, err := selfcheck.RunHashed(ctx, b.executable, b.image, args, time.Duration(len(checks))*b.limit)
+	reports, err := selfcheck.RunHashedSelfCheck(ctx, b.executable, b.image, args, time.Duration(len(checks))*b.limit)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]selfcheck
 }
 
 // readFindings returns the problems in the binary's reading of the current records.
-func (b *workspace) readFindings(r selfcheck.Report) []string {
+func (b *workspace) readFindings(r selfcheck.SelfCheckReport) []string {
 	found := append(r.Findings, b.reportFindings(r)...)
 	if len(found) == 0 && r.Digest != b.digest {
 		found = append(found, fmt.Sprintf("%s reads different records from %s: their digest is %s, expected %s", r.Version, b.Self.Version, r.Digest, b.digest))
@@ -114,7 +114,7 @@ func (b *workspace) readFindings(r selfcheck.Report) []string {
 }
 
 // reportFindings returns a finding if the binary reports an unexpected version, platform or capabilities.
-func (b *workspace) reportFindings(r selfcheck.Report) (found []string) {
+func (b *workspace) reportFindings(r selfcheck.SelfCheckReport) (found []string) {
 	if r.Version != b.version {
 		found = append(found, fmt.Sprintf("the executable reports version %s, not %s", r.Version, b.version))
 	}
@@ -136,7 +136,7 @@ func (b *workspace) reportFindings(r selfcheck.Report) (found []string) {
 
 // replayFindings compares the binary's replay since the staging with the current records, and then both
 // versions' results for one command of every type.
-func (b *workspace) replayFindings(r selfcheck.Report) []string {
+func (b *workspace) replayFindings(r selfcheck.SelfCheckReport) []string {
 	switch {
 	case len(r.Findings) > 0:
 		return r.Findings

@@ -16,11 +16,11 @@ const (
 	agreementSuffix = ".json"
 )
 
-func (r *Runner) copyOf(upgrade string) string {
+func (r *TrialRunner) copyOf(upgrade string) string {
 	return filepath.Join(r.DataDir, copyPrefix+filepath.Base(upgrade)+copySuffix)
 }
 
-func (r *Runner) agreementOf(upgrade string) string {
+func (r *TrialRunner) agreementOf(upgrade string) string {
 	if upgrade == "" {
 		return ""
 	}
@@ -30,7 +30,7 @@ func (r *Runner) agreementOf(upgrade string) string {
 // KeepCopy keeps one upgrade's copy of the records and removes all others. If upgrade is "", it also stops
 // the log from retaining commands. It makes a new copy if now is true, there is none yet, and this process
 // sees the upgrade for the first time.
-func (r *Runner) KeepCopy(upgrade string, now bool) error {
+func (r *TrialRunner) KeepCopy(upgrade string, now bool) error {
 	want := ""
 	if upgrade != "" {
 		want = r.copyOf(upgrade)
@@ -60,7 +60,7 @@ func (r *Runner) KeepCopy(upgrade string, now bool) error {
 
 // Copy copies the current records for an upgrade's trial runs. A failure is only logged: the trial runs then
 // replay fewer commands, and say so in their results.
-func (r *Runner) Copy(upgrade string) {
+func (r *TrialRunner) Copy(upgrade string) {
 	r.Busy(r.Limit())
 	if err := r.copy(upgrade); err != nil {
 		r.Log.Warn("could not keep a copy of the records for the trial run", "error", err)
@@ -77,7 +77,7 @@ const (
 // Advance replaces an upgrade's copy with the current records, if the trial run passed and its replay took
 // longer than a new copy would take. Later runs, such as the canary's, then replay only newer commands. If
 // copying fails, the earlier copy and its commands stay.
-func (r *Runner) Advance(upgrade string, run Result) {
+func (r *TrialRunner) Advance(upgrade string, run TrialResult) {
 	if len(run.Findings) > 0 || run.Replayed <= fewCommands {
 		return
 	}
@@ -92,14 +92,14 @@ func (r *Runner) Advance(upgrade string, run Result) {
 }
 
 // copy copies the records, and makes the log retain later commands.
-func (r *Runner) copy(upgrade string) error {
+func (r *TrialRunner) copy(upgrade string) error {
 	if err := r.Records.Log().Retain(replayLimit); err != nil { // retain before copying, so that no command is missed
 		return err
 	}
 	return r.Records.Copy(r.copyOf(upgrade), false)
 }
 
-func (r *Runner) removeCopies(but string) error {
+func (r *TrialRunner) removeCopies(but string) error {
 	entries, err := os.ReadDir(r.DataDir)
 	if err != nil {
 		return fmt.Errorf("look for copies of the records: %w", err)

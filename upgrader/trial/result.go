@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Result is the outcome of a trial run on one member.
-type Result struct {
+// TrialResult is the outcome of a trial run on one member.
+type TrialResult struct {
 	Findings []string      `json:"findings"` // empty if the binary can take over
 	Replayed int           `json:"replayed"` // commands since the upgrade was staged
 	Note     string        `json:"note"`     // why the run was limited, or ""
@@ -17,7 +17,7 @@ type Result struct {
 }
 
 // Scope describes what the run tested besides reading the records.
-func (r Result) Scope() string {
+func (r TrialResult) Scope() string {
 	text := fmt.Sprintf("commands replayed: %d", r.Replayed)
 	if r.Note != "" {
 		text += " (" + r.Note + ")"

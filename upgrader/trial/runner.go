@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// Records gives access to this member's records and log.
-type Records interface {
+// TrialRecords gives access to this member's records and log.
+type TrialRecords interface {
 	// Copy writes the current records to a file. brief means that the file will be removed soon.
 	Copy(path string, brief bool) error
 	// RecordsSize returns the size of the records in bytes.
@@ -24,28 +24,28 @@ type Records interface {
 	Log() *raftlog.Log
 }
 
-// Config holds a Runner's dependencies.
-type Config struct {
-	Records Records
+// TrialConfig holds a TrialRunner's dependencies.
+type TrialConfig struct {
+	Records TrialRecords
 	DataDir string       // where the copies are stored
 	Self    model.Member // supplies the version and platform to compare with
 	Argv    []string     // the daemon's command line, whose arguments the self-check gets
 	// Tried is called with the report of each completed self-check.
-	Tried func(selfcheck.Report) error
+	Tried func(selfcheck.SelfCheckReport) error
 	// Busy tells the loop's watchdog how long the next step may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
 }
 
-// Runner performs trial runs, one at a time.
-type Runner struct {
-	Config
+// TrialRunner performs trial runs, one at a time.
+type TrialRunner struct {
+	TrialConfig
 	running sync.Mutex // held during a run
 	kept    *string    // path of the kept copy, or ""; nil before the first KeepCopy
 }
 
-// New returns a Runner.
-func New(c Config) *Runner { return &Runner{Config: c} }
+// NewTrialRunner returns a TrialRunner.
+func NewTrialRunner(c TrialConfig) *TrialRunner { return &TrialRunner{TrialConfig: c} }
 
 // dirPrefix starts the name of a run's working directory.
 const dirPrefix = "self-check-"
@@ -63,7 +63,7 @@ type Executable struct {
 
 // Run runs a binary's self-check on copies of this member's records, and compares the results with this
 // version's. An error means that this member could not perform the run; the binary's faults are findings.
-func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result Result, err error) {
+func (r *TrialRunner) Run(ctx context.Context, x Executable, upgrade string) (result TrialResult, err error) {
 	r.running.Lock()
 	defer r.running.Unlock()
 	began := time.Now()
@@ -72,7 +72,7 @@ func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result 
 		return result, fmt.Errorf("make a directory for the trial run: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	b := workspace{Config: r.Config, dir: dir, executable: x.Path, version: x.Version, image: x.Image,
+	b := workspace{TrialConfig: r.TrialConfig, dir: dir, executable: x.Path, version: x.Version, image: x.Image,
 		agreement: r.agreementOf(upgrade), agreedElsewhere: x.Agreed}
 	if err := b.prepare(r.copyOf(upgrade)); err != nil {
 		return result, fmt.Errorf("prepare the trial run: %w", err)
@@ -83,7 +83,7 @@ func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result 
 }
 
 // Clean removes the directories left by killed runs.
-func (r *Runner) Clean() error {
+func (r *TrialRunner) Clean() error {
 	entries, err := os.ReadDir(r.DataDir)
 	if err != nil {
 		return fmt.Errorf("look for leftover trial run files: %w", err)
@@ -116,7 +116,7 @@ func selfCheckTimeout(size int64, commands uint64) time.Duration {
 }
 
 // Limit returns the timeout of a whole run: three self-checks, plus making the copies.
-func (r *Runner) Limit() time.Duration {
+func (r *TrialRunner) Limit() time.Duration {
 	size, err := r.Records.RecordsSize()
 	if err != nil {
 		size = 0
@@ -125,7 +125,7 @@ func (r *Runner) Limit() time.Duration {
 }
 
 // Room returns the disk space needed for the kept copy and the copies of one run.
-func (r *Runner) Room() uint64 {
+func (r *TrialRunner) Room() uint64 {
 	size, err := r.Records.RecordsSize()
 	if err != nil {
 		return 0 // the store is closing, or will report the fault itself

@@ -48,7 +48,7 @@ func reportAll(args []string, fault string) error {
 		files = files[len(files)-1:]
 	}
 	for _, one := range files {
-		r, err := report(one, fault)
+		r, err := trialReport(one, fault)
 		if err == nil {
 			err = json.NewEncoder(os.Stdout).Encode(r)
 		}
@@ -59,9 +59,9 @@ func reportAll(args []string, fault string) error {
 	return nil
 }
 
-// report runs a self-check of these files.
-func report(files map[string]string, fault string) (r selfcheck.Report, err error) {
-	r = selfcheck.Report{V: selfcheck.Version, Version: "1.1.0", Image: "sha256:new", Platform: platform()}
+// trialReport runs a self-check of these files.
+func trialReport(files map[string]string, fault string) (r selfcheck.SelfCheckReport, err error) {
+	r = selfcheck.SelfCheckReport{V: selfcheck.SelfCheckVersion, Version: "1.1.0", Image: "sha256:new", Platform: platform()}
 	if r.Capabilities, err = fileattr.EffectiveCapabilities(); err != nil {
 		return r, err
 	}
@@ -98,9 +98,9 @@ func report(files map[string]string, fault string) (r selfcheck.Report, err erro
 
 func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
-// member is a Runner with a store and a log.
+// member is a TrialRunner with a store and a log.
 type member struct {
-	*Runner
+	*TrialRunner
 	t     *testing.T
 	store *store.Store
 	index uint64
@@ -116,9 +116,9 @@ func newMember(t *testing.T, fault string) *member {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { m.must(m.store.Close()) })
-	m.Runner = New(Config{Records: m.store, DataDir: dir, Argv: []string{"theseusd", fault},
+	m.TrialRunner = NewTrialRunner(TrialConfig{Records: m.store, DataDir: dir, Argv: []string{"theseusd", fault},
 		Self:  model.Member{Version: "1.0.0", Platform: platform()},
-		Tried: func(selfcheck.Report) error { m.tried++; return nil },
+		Tried: func(selfcheck.SelfCheckReport) error { m.tried++; return nil },
 		Busy:  func(time.Duration) {}, Log: slog.New(slog.DiscardHandler)})
 	m.apply(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	return m
@@ -263,12 +263,12 @@ func TestAdvance_RenewsCopyAfterLongReplay(t *testing.T) {
 	}
 	for _, one := range []struct {
 		name string
-		run  Result
+		run  TrialResult
 		want int
 	}{
-		{"few commands", Result{Replayed: fewCommands}, many + 1},
-		{"failed run", Result{Replayed: 100 * many, Findings: []string{"differs"}}, many + 2},
-		{"long replay", Result{Replayed: 100 * many}, 1},
+		{"few commands", TrialResult{Replayed: fewCommands}, many + 1},
+		{"failed run", TrialResult{Replayed: 100 * many, Findings: []string{"differs"}}, many + 2},
+		{"long replay", TrialResult{Replayed: 100 * many}, 1},
 	} {
 		m.Advance("u", one.run)
 		m.profile(strings.ReplaceAll(one.name, " ", "-"))

@@ -51,7 +51,7 @@ func (b *workspace) reference(commands *replay.Commands) (r replay.Replayed, err
 }
 
 // scenarioFindings compares the binary's result after each command of the scenario with want.
-func (b *workspace) scenarioFindings(r selfcheck.Report, scenario *replay.Commands, want replay.Replayed) []string {
+func (b *workspace) scenarioFindings(r selfcheck.SelfCheckReport, scenario *replay.Commands, want replay.Replayed) []string {
 	if len(r.Findings) > 0 {
 		return r.Findings
 	}

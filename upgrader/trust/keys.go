@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Config holds the dependencies of Keys.
-type Config struct {
+// TrustConfig holds the dependencies of Keys.
+type TrustConfig struct {
 	Own     staging.Trust // local configuration: --trusted-key and --allow-unsigned
 	Records ledger.Records
 	// Package opens this member's copy of a package.
@@ -26,24 +26,24 @@ type Config struct {
 
 // Keys tracks the keys that this member trusts. It is safe for concurrent use.
 type Keys struct {
-	Config
+	TrustConfig
 
 	mu    sync.Mutex // guards the fields below
 	seen  []model.KeyList
-	chain keylist.Chain // derived from seen
-	last  packageInfo   // cache for the last package opened
+	chain keylist.KeyChain // derived from seen
+	last  packageInfo      // cache for the last package opened
 }
 
-// New returns a Keys.
-func New(c Config) *Keys { return &Keys{Config: c} }
+// NewKeys returns a Keys.
+func NewKeys(c TrustConfig) *Keys { return &Keys{TrustConfig: c} }
 
 // follow returns the chain of key lists that this member accepts, and the number of lists on record.
-func (k *Keys) follow() (c keylist.Chain, have int, err error) {
+func (k *Keys) follow() (c keylist.KeyChain, have int, err error) {
 	lists, err := fsm.Read(k.Records, (*fsm.View).KeyLists)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err == nil && !slices.Equal(lists, k.seen) {
-		k.seen, k.chain = lists, keylist.Follow(k.Own, lists)
+		k.seen, k.chain = lists, keylist.FollowKeyLists(k.Own, lists)
 	}
 	return k.chain, len(lists), err
 }
@@ -97,7 +97,7 @@ func (k *Keys) Issues() []string {
 	return nil
 }
 
-func (k *Keys) issue(c keylist.Chain, have int) string {
+func (k *Keys) issue(c keylist.KeyChain, have int) string {
 	switch {
 	case have == 0:
 		return ""

@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-const platform = "linux/amd64"
+const attestPlatform = "linux/amd64"
 
 // cluster is a store with key lists, and one package.
 type cluster struct {
@@ -62,7 +62,7 @@ func (c *cluster) member(own staging.Key) *Keys {
 	if err != nil {
 		c.Fatal(err)
 	}
-	return New(Config{Own: t, Records: c, Package: func(context.Context, model.Archive) (*staging.Package, error) {
+	return NewKeys(TrustConfig{Own: t, Records: c, Package: func(context.Context, model.Archive) (*staging.Package, error) {
 		if c.pkg == nil {
 			return nil, fsm.ErrNotFound
 		}
@@ -71,7 +71,7 @@ func (c *cluster) member(own staging.Key) *Keys {
 }
 
 // put records a key list without validation.
-func (c *cluster) put(l keylist.List, signer staging.Key) string {
+func (c *cluster) put(l keylist.KeyList, signer staging.Key) string {
 	c.Helper()
 	text, err := l.Text()
 	if err != nil {
@@ -89,11 +89,11 @@ func (c *cluster) put(l keylist.List, signer staging.Key) string {
 func (c *cluster) stage(key staging.Key) model.Archive {
 	c.Helper()
 	dir := c.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.0")), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.0")), 0o755); err != nil {
 		c.Fatal(err)
 	}
 	var archive bytes.Buffer
-	if err := staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: map[string]string{platform: dir}, Key: &key, Notes: []byte("Restart your proxies.\n")}); err != nil {
+	if err := staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: map[string]string{attestPlatform: dir}, Key: &key, Notes: []byte("Restart your proxies.\n")}); err != nil {
 		c.Fatal(err)
 	}
 	c.pkg = archive.Bytes()
@@ -116,12 +116,12 @@ func TestCheck_RevokedKey(t *testing.T) {
 	c := newCluster(t)
 	root, build, next := c.key(), c.key(), c.key()
 	m := c.member(root)
-	first := c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build), named("next", next)}}, root)
+	first := c.put(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build), named("next", next)}}, root)
 	a := c.stage(build)
 	if err := m.Check(t.Context(), a); err != nil {
 		t.Fatal(err)
 	}
-	l, err := keylist.After(first)
+	l, err := keylist.KeyListAfter(first)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +142,7 @@ func TestDescribe_UsesCurrentKeys(t *testing.T) {
 	m := c.member(root)
 	a := c.stage(build)
 	a.Migrations = []model.Migration{{Name: "move", Phase: model.Migrate}}
-	want := model.Package{Digest: "sha256:d", Version: "1.1.0", Platforms: []string{platform}, Signer: build.ID(), Keys: []model.TrustedKey{},
+	want := model.Package{Digest: "sha256:d", Version: "1.1.0", Platforms: []string{attestPlatform}, Signer: build.ID(), Keys: []model.TrustedKey{},
 		Notes: "Restart your proxies.\n", Migrations: []model.PackageMigration{{Name: "move", Phase: model.Migrate}}}
 	for range 2 { // before and after the key is in a list
 		got, err := m.Describe(t.Context(), a)
@@ -150,7 +150,7 @@ func TestDescribe_UsesCurrentKeys(t *testing.T) {
 			t.Errorf("%v\n%s", err, diff)
 		}
 		if !want.Trusted {
-			c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build), named("next", c.key())}}, root)
+			c.put(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build), named("next", c.key())}}, root)
 		}
 		want.Trusted, want.Keys = true, []model.TrustedKey{named("build", build)}
 	}
@@ -163,7 +163,7 @@ func TestDescribe_UsesCurrentKeys(t *testing.T) {
 func TestCheck_RecordMismatch(t *testing.T) {
 	c := newCluster(t)
 	key := c.key()
-	other := map[string]string{platform: "sha256:other"}
+	other := map[string]string{attestPlatform: "sha256:other"}
 	for what, change := range map[string]func(*model.Archive){
 		"daemon":    func(a *model.Archive) { a.Images = other },
 		"CLI":       func(a *model.Archive) { a.CLIs = other },
@@ -185,7 +185,7 @@ func TestIssues_LocalKeyOutsideChain(t *testing.T) {
 	if found := outsider.Issues(); len(found) > 0 {
 		t.Errorf("without any list: %q", found)
 	}
-	c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, root)
+	c.put(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, root)
 	if found := c.member(root).Issues(); len(found) > 0 {
 		t.Errorf("member in the chain has issues: %q", found)
 	}
@@ -199,7 +199,7 @@ func TestIssues_LocalKeyOutsideChain(t *testing.T) {
 		t.Errorf("Check with the local key: %v", err)
 	}
 	// An administrator has changed the key on the other hosts, but not on this one.
-	c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, other)
+	c.put(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, other)
 	if found := c.member(root).Issues(); len(found) != 1 || !strings.Contains(found[0], "a newer key list") {
 		t.Errorf("member on the old list: issues = %q", found)
 	}

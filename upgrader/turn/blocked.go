@@ -13,17 +13,17 @@ import (
 
 // blocked records the given error as the reason why this member's turn is blocked, and returns that
 // error.
-func (h *Holder) blocked(ctx context.Context, up *model.Upgrade, why error) error {
+func (h *Turn) blocked(ctx context.Context, up *model.Upgrade, why error) error {
 	return errors.Join(why, h.explain(ctx, up, ledger.Brief(why)))
 }
 
 // unblocked clears the recorded obstacle.
-func (h *Holder) unblocked(ctx context.Context, up *model.Upgrade) error {
+func (h *Turn) unblocked(ctx context.Context, up *model.Upgrade) error {
 	return h.explain(ctx, up, "")
 }
 
 // explain sets the obstacle of the current wait, unless it is unchanged. The record holds one, so in a wave it is the first turn's.
-func (h *Holder) explain(ctx context.Context, up *model.Upgrade, why string) error {
+func (h *Turn) explain(ctx context.Context, up *model.Upgrade, why string) error {
 	if len(up.MoreTurns) > 0 && up.Turn.Member != h.Self.ID {
 		return nil
 	}

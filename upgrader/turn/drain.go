@@ -21,7 +21,7 @@ const drainLimit = 10 * time.Second
 // Drain runs the drain hook, asks clients to reconnect, waits for open requests, and records the step
 // "leaving", which is this process's last write. While the other voters lack a quorum, it returns an error
 // and the member keeps serving.
-func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
+func (h *Turn) Drain(ctx context.Context, p ledger.Picture) error {
 	up := p.Upgrade
 	if err := h.checkQuorum(ctx, p); err != nil {
 		h.Exchange.Process.Recover() // an earlier call may have begun to drain
@@ -31,7 +31,7 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 		return err
 	}
 	ran, err := h.Hooks.BeforeDrain(ctx, up)
-	if failed := new(hook.FailedError); errors.As(err, &failed) {
+	if failed := new(hook.HookError); errors.As(err, &failed) {
 		return h.endEarly(up, model.StepDraining, rollout.GivenBack(up, h.Self.ID), failed.Error())
 	}
 	if ran || err != nil {
@@ -58,7 +58,7 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 // checkQuorum returns an error if the other voters would lack a quorum without this member. The leader
 // checked this when it granted the turn, but a leader change may have delayed the turn since then. Clusters
 // of one or two voters are exempt, because they can never spare a voter (S16).
-func (h *Holder) checkQuorum(ctx context.Context, p ledger.Picture) error {
+func (h *Turn) checkQuorum(ctx context.Context, p ledger.Picture) error {
 	voters := h.Cluster.Voters()
 	if len(voters) <= 2 || slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(voters, h.Self.ID) {
 		return nil

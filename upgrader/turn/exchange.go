@@ -39,10 +39,10 @@ type Watcher interface {
 // Exchange replaces the running process with another binary.
 type Exchange struct {
 	Process Process
-	Own     *binary.Own  // this member's binary on disk
-	Watcher Watcher      // optional
-	Launch  launch.Start // how the watcher restarts the daemon
-	Member  string       // this member's ID
+	Own     *binary.Own       // this member's binary on disk
+	Watcher Watcher           // optional
+	Launch  launch.Invocation // how the watcher restarts the daemon
+	Member  string            // this member's ID
 	DataDir string
 	// PendingEdits, if set, returns the problems that a re-execution would have with the edited settings.
 	PendingEdits func() []string
@@ -92,7 +92,7 @@ func (x Exchange) Armed(upgrade string) int {
 	if err != nil || !open || a.Upgrade != upgrade {
 		return 0
 	}
-	if boot, err := attempt.Boot(); err != nil || a.Kernel != boot {
+	if boot, err := attempt.BootID(); err != nil || a.Kernel != boot {
 		return 0
 	}
 	return a.Number

@@ -15,13 +15,13 @@ import (
 // An attempt from before a reboot must be prepared again. It has no watcher, so a new binary that
 // hangs would not be reverted.
 func TestPreparedSwap_ResetByReboot(t *testing.T) {
-	boot, err := attempt.Boot()
+	boot, err := attempt.BootID()
 	if err != nil {
 		t.Fatal(err)
 	}
 	x := Exchange{Own: &binary.Own{Path: filepath.Join(t.TempDir(), "theseusd")}}
 	for kernel, want := range map[string]int{boot: 2, "another": 0} {
-		if err := x.Own.Records().Begin(attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 2, Kernel: kernel}); err != nil {
+		if err := x.Own.Records().Begin(attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 2, Kernel: kernel}); err != nil {
 			t.Fatal(err)
 		}
 		if got := x.Armed("u"); got != want {

@@ -22,19 +22,19 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Cluster is the Holder's interface to the cluster.
-type Cluster interface {
+// TurnCluster is the Turn's interface to the cluster.
+type TurnCluster interface {
 	ledger.Proposer
 	peer.Caller
 	Voters() []string
 }
 
-// Config holds a Holder's dependencies.
-type Config struct {
+// TurnConfig holds a Turn's dependencies.
+type TurnConfig struct {
 	Exchange Exchange
 	Self     model.Member
-	Cluster  Cluster
-	Hooks    *hook.Runner
+	Cluster  TurnCluster
+	Hooks    *hook.Hooks
 	// Extract unpacks this member's binary from a package, next to the running one.
 	Extract func(context.Context, model.Archive) (path string, err error)
 	// Vouched returns an error unless a currently trusted key has signed a package.
@@ -44,14 +44,14 @@ type Config struct {
 	KeptReads func(context.Context, *model.Upgrade) (findings []string, err error)
 }
 
-// Holder performs the steps of this member's turn. It is not safe for concurrent use.
-type Holder struct {
-	Config
+// Turn performs the steps of this member's turn. It is not safe for concurrent use.
+type Turn struct {
+	TurnConfig
 	clock rollout.Clock // measures the turn
 }
 
-// New returns a Holder.
-func New(c Config) *Holder { return &Holder{Config: c} }
+// NewTurn returns a Turn.
+func NewTurn(c TurnConfig) *Turn { return &Turn{TurnConfig: c} }
 
 // blockedDelay is the retry delay while an operator must act, as on a full disk.
 const blockedDelay = time.Second
@@ -59,7 +59,7 @@ const blockedDelay = time.Second
 // Arm prepares the swap while this member keeps serving. A permanent error fails the member. A
 // transient error, a full disk or a bad edit of the settings is returned, and the loop calls Arm
 // again until the turn's deadline.
-func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
+func (h *Turn) Arm(ctx context.Context, up *model.Upgrade) error {
 	if err := h.Exchange.CheckSettings(); err != nil {
 		err = h.blocked(ctx, up, fmt.Errorf("%s waits until its settings are corrected: %w", h.Self.Name, err))
 		sleep.For(ctx, blockedDelay)
@@ -75,7 +75,7 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 		err = h.blocked(ctx, up, fmt.Errorf("%s has no room on its disk%s: free or add disk space, and it continues automatically (%w)", h.Self.Name, dirOf(err), cause))
 		sleep.For(ctx, blockedDelay)
 		return err
-	case launch.Passing(err), errors.Is(err, os.ErrDeadlineExceeded): // the host is busy, and the watcher was slow to start
+	case launch.TransientError(err), errors.Is(err, os.ErrDeadlineExceeded): // the host is busy, and the watcher was slow to start
 		return err
 	case final && ctx.Err() == nil:
 		return h.endEarly(up, up.Member(h.Self.ID).Step, model.StepFailed, err.Error())
@@ -94,7 +94,7 @@ func dirOf(err error) string {
 }
 
 // prepare does the work of Arm. final reports whether err is permanent.
-func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, err error) {
+func (h *Turn) prepare(ctx context.Context, up *model.Upgrade) (final bool, err error) {
 	row := up.Member(h.Self.ID)
 	image := up.Archive.Images[h.Self.Platform]
 	if up.Turn.Back {
@@ -113,7 +113,7 @@ func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, er
 
 // keepOrigin sets aside the binary that a rollback would restore, unless it is the running one. The
 // next swap would otherwise overwrite the kept file with the running binary.
-func (h *Holder) keepOrigin(row *model.Progress) error {
+func (h *Turn) keepOrigin(row *model.Progress) error {
 	if row.Image == h.Self.Image {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (h *Holder) keepOrigin(row *model.Progress) error {
 // placeBinary puts the turn's binary in place for the swap. For a rollback, it first tests that the
 // previous binary can read this version's records. For an upgrade, it unpacks the binary again if
 // an earlier swap was undone.
-func (h *Holder) placeBinary(ctx context.Context, up *model.Upgrade, image string) (final bool, err error) {
+func (h *Turn) placeBinary(ctx context.Context, up *model.Upgrade, image string) (final bool, err error) {
 	switch {
 	case up.Turn.Back:
 		if err := h.Exchange.Own.Recall(image); err != nil {
@@ -150,7 +150,7 @@ func (h *Holder) placeBinary(ctx context.Context, up *model.Upgrade, image strin
 
 // Swap executes the prepared binary, and does not return on success. On failure it resumes serving
 // and gives up the turn.
-func (h *Holder) Swap(ctx context.Context, up *model.Upgrade) error {
+func (h *Turn) Swap(ctx context.Context, up *model.Upgrade) error {
 	err := h.Exchange.Swap(ctx)
 	h.Exchange.Process.Recover()
 	return errors.Join(err, h.endEarly(up, model.StepLeaving, rollout.Yet(up.Turn), fmt.Sprintf("swap: %v", err)))
@@ -158,12 +158,12 @@ func (h *Holder) Swap(ctx context.Context, up *model.Upgrade) error {
 
 // endEarly records that this member's attempt ended in step from. It flattens reason, since joined
 // errors span several lines and a transcript entry has one.
-func (h *Holder) endEarly(up *model.Upgrade, from, to model.Step, reason string) error {
+func (h *Turn) endEarly(up *model.Upgrade, from, to model.Step, reason string) error {
 	reason = strings.Join(strings.Fields(reason), " ")
 	return h.step(context.Background(), up, from, to, reason, fmt.Sprintf("%s: %s: %s", h.Self.Name, to, reason))
 }
 
-func (h *Holder) step(ctx context.Context, up *model.Upgrade, from, to model.Step, reason, note string) error {
+func (h *Turn) step(ctx context.Context, up *model.Upgrade, from, to model.Step, reason, note string) error {
 	return ledger.Ledger{Proposer: h.Cluster}.Propose(ctx, fsm.OpTurnStep, fsm.TurnStep{
 		ID: up.ID, Member: h.Self.ID, Attempt: up.TurnOf(h.Self.ID).Attempt, From: from, To: to, Boot: h.Self.Boot,
 		Reason: reason, Note: note})

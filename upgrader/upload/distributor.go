@@ -23,7 +23,7 @@ const (
 
 // distributor replicates an admitted package to every member.
 type distributor struct {
-	Config
+	UploadConfig
 	ledger ledger.Ledger
 }
 
@@ -63,7 +63,7 @@ func (d *distributor) replicate(ctx context.Context, s model.Staging) error {
 	if err := d.awaitAttests(ctx, s.ID, sealed); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, attest.Limit)
+	ctx, cancel := context.WithTimeout(ctx, attest.AttestLimit)
 	defer cancel()
 	return d.await(ctx, s.ID)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Records gives access to this member's records and packages.
-type Records interface {
+// UploadRecords gives access to this member's records and packages.
+type UploadRecords interface {
 	ledger.Records
 	// Changed returns a channel that is closed when the records change.
 	Changed() <-chan struct{}
@@ -28,8 +28,8 @@ type Records interface {
 	Uploads() *blob.Uploads
 }
 
-// Cluster is the Receiver's interface to the cluster.
-type Cluster interface {
+// UploadCluster is the Receiver's interface to the cluster.
+type UploadCluster interface {
 	ledger.Proposer
 	// ProposeChunk commits a chunk of a package.
 	ProposeChunk(ctx context.Context, c fsm.Chunk) error
@@ -46,11 +46,11 @@ type Peers interface {
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Config holds a Receiver's dependencies.
-type Config struct {
+// UploadConfig holds a Receiver's dependencies.
+type UploadConfig struct {
 	Self    model.Member
-	Records Records
-	Cluster Cluster
+	Records UploadRecords
+	Cluster UploadCluster
 	Peers   Peers
 	Limit   int64 // maximum package size in bytes
 
@@ -69,7 +69,7 @@ type Config struct {
 
 // Receiver accepts uploads on this member. It is safe for concurrent use.
 type Receiver struct {
-	Config
+	UploadConfig
 	ledger      ledger.Ledger
 	distributor distributor
 
@@ -78,10 +78,10 @@ type Receiver struct {
 	active map[string]int  // uploads in progress, by user
 }
 
-// New returns a Receiver and registers its handlers for calls from other members.
-func New(c Config) *Receiver {
+// NewReceiver returns a Receiver and registers its handlers for calls from other members.
+func NewReceiver(c UploadConfig) *Receiver {
 	l := ledger.Ledger{Records: c.Records, Proposer: c.Cluster}
-	r := &Receiver{Config: c, ledger: l, distributor: distributor{Config: c, ledger: l}, held: map[string]bool{}, active: map[string]int{}}
+	r := &Receiver{UploadConfig: c, ledger: l, distributor: distributor{UploadConfig: c, ledger: l}, held: map[string]bool{}, active: map[string]int{}}
 	c.Peers.Handle(pathPartial, r.handlePartial)
 	c.Peers.HandleStream(pathPart, r.handleRange)
 	return r

@@ -16,7 +16,7 @@ func TestStageRefusal_DistinguishesRollbackFromFailure(t *testing.T) {
 }
 
 func TestStage_RefusesOversizedUploadBeforeReading(t *testing.T) {
-	r := &Receiver{Config: Config{Limit: 4}} // without records: nothing may be spooled
+	r := &Receiver{UploadConfig: UploadConfig{Limit: 4}} // without records: nothing may be spooled
 	body := strings.NewReader("12345")
 	_, _, err := r.Stage(t.Context(), Request{Body: body, Total: body.Size()})
 	if model.KindOf(err) != model.TooLarge || body.Len() != 5 {

@@ -177,7 +177,7 @@ func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Reque
 	if most.Size < until || until <= size {
 		return &Gap{From: in.Part.From, Size: max(size, most.Size)}
 	}
-	ctx, deadline := progress.Within(ctx, fetchIdleTimeout)
+	ctx, deadline := progress.WithIdleLimit(ctx, fetchIdleTimeout)
 	defer deadline.Stop()
 	body, n, err := r.Peers.Fetch(ctx, most.member, pathPart, rangeRequest{Digest: in.name(), From: size, Until: until})
 	if err == nil {

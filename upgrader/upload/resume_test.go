@@ -24,7 +24,7 @@ func TestStage_OverLimitLeavesNothing(t *testing.T) {
 	if a, err := l.Propose(t.Context(), fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})); err != nil || a.Err() != nil {
 		t.Fatal(err, a.Err())
 	}
-	r := &Receiver{ledger: ledger.Ledger{Records: s, Proposer: l}, active: map[string]int{}, Config: Config{Records: s, Cluster: l, Limit: 4,
+	r := &Receiver{ledger: ledger.Ledger{Records: s, Proposer: l}, active: map[string]int{}, UploadConfig: UploadConfig{Records: s, Cluster: l, Limit: 4,
 		Arriving: func([]string) io.Writer { return io.Discard }, Completed: func(context.Context) error { return nil }}}
 	_, _, err = r.Stage(t.Context(), Request{Body: strings.NewReader("too much"), By: "ann", Digest: strings.Repeat("ab", 32)})
 	if left, _ := s.Uploads().Partials(); model.KindOf(err) != model.TooLarge || len(left) > 0 {

@@ -56,8 +56,8 @@ func TestAwaitAttests_SlowMember(t *testing.T) {
 		upTo  uint64 // the member applies one entry a minute, up to this one
 		after time.Duration
 	}{
-		"it stalls":                     {3, 3*time.Minute + attest.Limit},
-		"it catches up but never votes": {1000, sealed*time.Minute + attest.Limit},
+		"it stalls":                     {3, 3*time.Minute + attest.AttestLimit},
+		"it catches up but never votes": {1000, sealed*time.Minute + attest.AttestLimit},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, err := store.Open(t.TempDir(), store.Options{})

@@ -23,7 +23,7 @@ const pollInterval = 100 * time.Millisecond
 // awaitVotes waits until every member that is able to has voted on whether it can take the package. If any
 // refuses or cannot vote, the error lists all their reasons. The limit begins anew with each vote.
 func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
-	ctx, deadline := progress.Within(ctx, limit)
+	ctx, deadline := progress.WithIdleLimit(ctx, limit)
 	defer deadline.Stop()
 	return d.collectVotes(ctx, id, deadline, what, of)
 }
@@ -31,7 +31,7 @@ func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Dura
 // awaitAttests is like awaitVotes, for attestations. The timeout is extended while a member is still catching
 // up with the log. sealed is the log index that it must reach.
 func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64) error {
-	ctx, deadline := progress.Within(ctx, attest.Limit)
+	ctx, deadline := progress.WithIdleLimit(ctx, attest.AttestLimit)
 	defer deadline.Stop()
 	applied := map[string]uint64{}
 	deadline.Poll(func(ctx context.Context) (advanced bool) {
@@ -57,7 +57,7 @@ func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64
 
 // collectVotes waits for the votes until ctx is done, and extends its deadline with each vote. The parameter what is
 // used only in the error message.
-func (d *distributor) collectVotes(ctx context.Context, id string, deadline *progress.Deadline, what string, of func(*model.Staging) map[string]model.Vote) error {
+func (d *distributor) collectVotes(ctx context.Context, id string, deadline *progress.IdleDeadline, what string, of func(*model.Staging) map[string]model.Vote) error {
 	for counted := 0; ; {
 		changed := d.Records.Changed()
 		p, err := d.ledger.Look()

@@ -14,7 +14,7 @@ import (
 
 // singleNode is a one-member cluster that applies proposals directly to its store.
 type singleNode struct {
-	Cluster
+	UploadCluster
 	store  *store.Store
 	index  uint64
 	unable map[string]string // the result of Unable
@@ -27,8 +27,8 @@ func (l *singleNode) Propose(_ context.Context, c fsm.Command) (fsm.Answer, erro
 
 func (l *singleNode) Unable() map[string]string { return l.unable }
 
-func distributorOf(s *store.Store, c Cluster) *distributor {
-	return &distributor{Config: Config{Records: s, Cluster: c}, ledger: ledger.Ledger{Records: s, Proposer: c}}
+func distributorOf(s *store.Store, c UploadCluster) *distributor {
+	return &distributor{UploadConfig: UploadConfig{Records: s, Cluster: c}, ledger: ledger.Ledger{Records: s, Proposer: c}}
 }
 
 // A member that cannot append is named in the error, and not waited for.
@@ -131,7 +131,7 @@ func TestStageAgain_PackageBeingDeletedIsNotAlreadyStaged(t *testing.T) {
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	r := &Receiver{Config: Config{Records: s, Cluster: l}, ledger: ledger.Ledger{Records: s, Proposer: l}}
+	r := &Receiver{UploadConfig: UploadConfig{Records: s, Cluster: l}, ledger: ledger.Ledger{Records: s, Proposer: l}}
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if there, err := r.attach(canceled, "ab"); there || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "being deleted") {

@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
 
-// Action is the job that verifies every member.
-const Action = "verify"
+// VerifyAction is the job that verifies every member.
+const VerifyAction = "verify"
 
 // Job runs Verify and logs the results. It fails if there are findings.
 func (v *Verifier) Job(ctx context.Context, a *jobs.Attempt) error {

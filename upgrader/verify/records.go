@@ -13,7 +13,7 @@ import (
 // compareRecords compares the members' digests at one log index. It compares only members of the same build,
 // because another build may encode the same data differently.
 func (v *verification) compareRecords(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, compare.Limit)
+	ctx, cancel := context.WithTimeout(ctx, compare.CompareLimit)
 	defer cancel()
 	index, err := v.by.Comparer.Mark(ctx)
 	if err != nil {

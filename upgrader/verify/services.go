@@ -18,15 +18,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Services probes the services that hosts have adopted.
-type Services interface {
+// VerifyServices probes the services that hosts have adopted.
+type VerifyServices interface {
 	// Inspect probes every instance of a service, and looks for local changes to its files. Both results are
 	// keyed by member ID.
 	Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error)
 }
 
-// Hosts inspects how the hosts run a service.
-type Hosts interface {
+// VerifyHosts inspects how the hosts run a service.
+type VerifyHosts interface {
 	// Hazards returns the conditions that would prevent an instance's upgrade or restart.
 	Hazards(ctx context.Context, members map[string]model.Member, service string) []model.Finding
 	// Unmigrated asks the checks of a service's migrations on every host.

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Cluster is the cluster access that a Verifier needs.
-type Cluster interface {
+// VerifyCluster is the cluster access that a Verifier needs.
+type VerifyCluster interface {
 	peer.Caller
 	// ReadIndex waits until the local records have every write committed before the call.
 	ReadIndex(ctx context.Context) error
@@ -21,31 +21,31 @@ type Cluster interface {
 	Unable() map[string]string
 }
 
-// Canary writes a test record through one member and reads it through others.
-type Canary interface {
+// VerifyCanary writes a test record through one member and reads it through others.
+type VerifyCanary interface {
 	Write(ctx context.Context, member string, c model.Canary) error
 	Read(ctx context.Context, member string) (model.Canary, error)
 }
 
-// Comparer compares the members' records.
-type Comparer interface {
+// ReadinessComparer compares the members' records.
+type ReadinessComparer interface {
 	Mark(ctx context.Context) (index uint64, err error)
 	Digests(ctx context.Context, members []model.Member, index uint64) (map[string]string, error)
 	Findings(members map[string]model.Member, digests map[string]string) []model.Finding
 }
 
-// Config holds a Verifier's dependencies.
-type Config struct {
-	Cluster  Cluster
+// VerifyConfig holds a Verifier's dependencies.
+type VerifyConfig struct {
+	Cluster  VerifyCluster
 	Records  ledger.Records
-	Canary   Canary
-	Comparer Comparer
-	Services Services // nil skips the services
-	Hosts    Hosts    // nil skips the hosts
+	Canary   VerifyCanary
+	Comparer ReadinessComparer
+	Services VerifyServices // nil skips the services
+	Hosts    VerifyHosts    // nil skips the hosts
 }
 
 // Verifier verifies clusters.
-type Verifier struct{ Config }
+type Verifier struct{ VerifyConfig }
 
 // PathStanding asks a member for its version and health.
 const PathStanding = "/upgrade/standing"

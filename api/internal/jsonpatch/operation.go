@@ -11,14 +11,14 @@ import (
 	"slices"
 )
 
-// ErrTestFailed is returned by a "test" operation if the value differs or does not exist.
-var ErrTestFailed = errors.New("test failed")
+// ErrPatchTestFailed is returned by a "test" operation if the value differs or does not exist.
+var ErrPatchTestFailed = errors.New("test failed")
 
-// Operation is one element of a JSON patch. Members that its op does not use are ignored.
-type Operation map[string]any
+// PatchOperation is one element of a JSON patch. Members that its op does not use are ignored.
+type PatchOperation map[string]any
 
 // Apply returns the result of the operation. It may change doc, also when it fails.
-func (o Operation) Apply(doc any) (any, error) {
+func (o PatchOperation) Apply(doc any) (any, error) {
 	op, _ := o["op"].(string)
 	path, err := o.pointer("path")
 	if err != nil {
@@ -39,14 +39,14 @@ func (o Operation) Apply(doc any) (any, error) {
 		return o.transfer(doc, path, op == "move")
 	case "test":
 		if found, err := path.get(doc); err != nil || !equal(found, value) {
-			return nil, ErrTestFailed
+			return nil, ErrPatchTestFailed
 		}
 		return doc, nil
 	}
 	return nil, fmt.Errorf("op %.64q: expected add, remove, replace, move, copy or test", op)
 }
 
-func (o Operation) pointer(member string) (pointer, error) {
+func (o PatchOperation) pointer(member string) (pointer, error) {
 	text, isString := o[member].(string)
 	if !isString {
 		return nil, fmt.Errorf("%s is missing: expected a string such as \"/Description\"", member)
@@ -59,7 +59,7 @@ func (o Operation) pointer(member string) (pointer, error) {
 }
 
 // transfer copies or moves the value that the operation's "from" field points to.
-func (o Operation) transfer(doc any, to pointer, move bool) (any, error) {
+func (o PatchOperation) transfer(doc any, to pointer, move bool) (any, error) {
 	from, err := o.pointer("from")
 	if err != nil {
 		return nil, err

@@ -85,7 +85,7 @@ func (s migrationState) recordMismatch(backup model.MigrationRecord) string {
 		}
 	}
 	for _, m := range slices.Concat(s.record.Migrations, backup.Migrations) {
-		here, there := migrated.Has(s.record, m.Name, m.Version), migrated.Has(backup, m.Name, m.Version)
+		here, there := migrated.HasMigrated(s.record, m.Name, m.Version), migrated.HasMigrated(backup, m.Name, m.Version)
 		if here != there && s.record.Since != "" && backup.Since != "" {
 			return fmt.Sprintf("only one of the backup and the cluster has had the migration %s", m.Name)
 		}

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	readLimit = 4 << 30 // bytes of a backup, as for a full restore
+	restoreReadLimit = 4 << 30 // bytes of a backup, as for a full restore
 	// batchLimit caps the total size of the profiles in one restore, because they go into a single log
 	// command.
 	batchLimit = model.ProfileLimit
@@ -28,16 +28,16 @@ const (
 	historyLimit = 100
 )
 
-// Selection holds some profiles of a verified backup.
-type Selection struct {
+// RestoreSelection holds some profiles of a verified backup.
+type RestoreSelection struct {
 	contents model.BackupContents
 	profiles []model.Profile // sorted by name
 	history  []model.Upgrade
 	record   model.MigrationRecord // the zero value if the backup has none
 }
 
-// Read verifies a whole backup, and keeps the named profiles.
-func Read(backup io.Reader, names []string) (s Selection, err error) {
+// ReadRestore verifies a whole backup, and keeps the named profiles.
+func ReadRestore(backup io.Reader, names []string) (s RestoreSelection, err error) {
 	missing, size := map[string]bool{}, 0
 	for _, name := range names {
 		missing[name] = true
@@ -45,7 +45,7 @@ func Read(backup io.Reader, names []string) (s Selection, err error) {
 	if missing[model.TrackingProfile] {
 		return s, model.Problemf(model.Refused, "profile %s tracks the upgrade and cannot be restored", model.TrackingProfile)
 	}
-	s.contents, err = backupfile.Read(io.LimitReader(backup, readLimit), func(_ model.BackupHeader, r backupfile.Record) error {
+	s.contents, err = backupfile.ReadBackup(io.LimitReader(backup, restoreReadLimit), func(_ model.BackupHeader, r backupfile.Record) error {
 		switch {
 		case r.Bucket == backupfile.History && len(s.history) < historyLimit:
 			s.history = append(s.history, model.Upgrade{})
@@ -82,7 +82,7 @@ func Read(backup io.Reader, names []string) (s Selection, err error) {
 }
 
 // Plan returns what a restore would change in the records of v.
-func (s Selection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
+func (s RestoreSelection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
 	plan.Backup = s.contents.Header
 	var names []string
 	for _, p := range s.profiles {
@@ -111,7 +111,7 @@ func (s Selection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
 }
 
 // Command returns the body of the log command that restores the profiles.
-func (s Selection) Command(forced bool) fsm.ProfilesRestore {
+func (s RestoreSelection) Command(forced bool) fsm.ProfilesRestore {
 	return fsm.ProfilesRestore{Profiles: s.profiles, Made: s.contents.Header.Made, SHA256: s.contents.SHA256, Forced: forced}
 }
 

@@ -40,15 +40,15 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Store gives access to a member's records and packages.
-type Store interface {
+// ChunkStore gives access to a member's records and packages.
+type ChunkStore interface {
 	View(func(*fsm.View) error) error
 	Archive(digest string) (*blob.Archive, error)
 }
 
-// Codec packs and unpacks the chunks of one member. It is safe for concurrent use.
-type Codec struct {
-	store Store
+// ChunkCodec packs and unpacks the chunks of one member. It is safe for concurrent use.
+type ChunkCodec struct {
+	store ChunkStore
 
 	mu      sync.Mutex // guards current and its fields, except index
 	current *staging
@@ -70,15 +70,15 @@ type staging struct {
 
 // baseIndex is the index of a base. It is nil if there is no base.
 type baseIndex struct {
-	*delta.Index
+	*delta.DeltaIndex
 	digest [32]byte
 }
 
-// New returns a Codec.
-func New(s Store) *Codec { return &Codec{store: s} }
+// NewChunkCodec returns a ChunkCodec.
+func NewChunkCodec(s ChunkStore) *ChunkCodec { return &ChunkCodec{store: s} }
 
 // with calls do with a package's state, discarding the state of any other package.
-func (c *Codec) with(digest [32]byte, do func(*staging)) {
+func (c *ChunkCodec) with(digest [32]byte, do func(*staging)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.current == nil || c.current.digest != digest {
@@ -97,7 +97,7 @@ func (c *Codec) with(digest [32]byte, do func(*staging)) {
 }
 
 // indexBase indexes the previous package, if it holds the same software as the one being staged.
-func (c *Codec) indexBase() (x *baseIndex, err error) {
+func (c *ChunkCodec) indexBase() (x *baseIndex, err error) {
 	digest, size := "", int64(0)
 	err = c.store.View(func(v *fsm.View) error {
 		next, errNext := v.Staging()
@@ -118,7 +118,7 @@ func (c *Codec) indexBase() (x *baseIndex, err error) {
 	if _, err := hex.Decode(x.digest[:], []byte(digest)); err != nil {
 		return nil, err
 	}
-	x.Index, err = delta.NewIndex(base, size)
+	x.DeltaIndex, err = delta.NewDeltaIndex(base, size)
 	return x, err
 }
 
@@ -130,7 +130,7 @@ func header(chunk fsm.Chunk, base [32]byte) []byte {
 }
 
 // Pack packs a chunk that this member proposes. It returns nil if packing saves no bytes.
-func (c *Codec) Pack(chunk fsm.Chunk) ([]byte, error) {
+func (c *ChunkCodec) Pack(chunk fsm.Chunk) ([]byte, error) {
 	var index func() (*baseIndex, error)
 	c.with(chunk.Digest, func(s *staging) { index = s.index })
 	base, err := index()
@@ -148,9 +148,9 @@ func (c *Codec) Pack(chunk fsm.Chunk) ([]byte, error) {
 func IsPacked(data []byte) bool { return len(data) > 0 && data[0] == mark }
 
 // Unpack returns the log entry of a packed chunk.
-func (c *Codec) Unpack(packed []byte) ([]byte, error) {
+func (c *ChunkCodec) Unpack(packed []byte) ([]byte, error) {
 	if len(packed) < headerSize || binary.BigEndian.Uint32(packed[chunkStart+32:]) > fsm.ChunkSize {
-		return nil, fmt.Errorf("unpack a chunk: %w", delta.ErrMalformed)
+		return nil, fmt.Errorf("unpack a chunk: %w", delta.ErrMalformedDelta)
 	}
 	chunk := fsm.Chunk{Digest: [32]byte(packed[1:]), Number: binary.BigEndian.Uint32(packed[33:])}
 	digest, length, sum := hex.EncodeToString(packed[chunkStart:chunkStart+32]), binary.BigEndian.Uint32(packed[chunkStart+32:]), binary.BigEndian.Uint32(packed[chunkStart+36:])
@@ -160,7 +160,7 @@ func (c *Codec) Unpack(packed []byte) ([]byte, error) {
 	}
 	entry := make([]byte, chunkStart+length)
 	payload := entry[copy(entry, fsm.EncodeChunk(chunk)):]
-	if err := delta.Apply(payload, packed[headerSize:], base); err != nil {
+	if err := delta.ApplyDelta(payload, packed[headerSize:], base); err != nil {
 		return nil, fmt.Errorf("unpack a chunk: %w", err)
 	}
 	if crc32.Checksum(payload, castagnoli) != sum {
@@ -170,7 +170,7 @@ func (c *Codec) Unpack(packed []byte) ([]byte, error) {
 }
 
 // Proposed records, on the leader, a chunk that a member has proposed. packed may be nil.
-func (c *Codec) Proposed(member string, entry, packed []byte) {
+func (c *ChunkCodec) Proposed(member string, entry, packed []byte) {
 	chunk, err := fsm.DecodeChunk(entry)
 	if err != nil {
 		return
@@ -188,7 +188,7 @@ func (c *Codec) Proposed(member string, entry, packed []byte) {
 }
 
 // For returns the packed form of a log entry for a follower, or nil to send the entry unchanged.
-func (c *Codec) For(member string, entry []byte) []byte {
+func (c *ChunkCodec) For(member string, entry []byte) []byte {
 	if !fsm.IsChunk(entry) {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (c *Codec) For(member string, entry []byte) []byte {
 
 // Refuse records that a member could not unpack a chunk. The remaining chunks of that package are sent to the
 // member whole.
-func (c *Codec) Refuse(member string) {
+func (c *ChunkCodec) Refuse(member string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.current != nil {
@@ -223,7 +223,7 @@ func (c *Codec) Refuse(member string) {
 }
 
 // Refuses reports whether Refuse was called for a member during the current package.
-func (c *Codec) Refuses(member string) bool {
+func (c *ChunkCodec) Refuses(member string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.current != nil && c.current.refused[member]

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// newCodec returns the Codec of a member that has a one-chunk package, and that chunk.
-func newCodec(t *testing.T) (*Codec, fsm.Chunk) {
+// newCodec returns the ChunkCodec of a member that has a one-chunk package, and that chunk.
+func newCodec(t *testing.T) (*ChunkCodec, fsm.Chunk) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func newCodec(t *testing.T) (*Codec, fsm.Chunk) {
 	if err := errors.Join(errWrite, errFinish, errDigest, spool.Keep()); err != nil {
 		t.Fatal(err)
 	}
-	return New(s), chunk
+	return NewChunkCodec(s), chunk
 }
 
 func TestUnpack_RestoresEntryOrRejectsChunk(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"io"
 )
 
-// ErrMalformed is returned for bytes that are not a delta of the expected size.
-var ErrMalformed = errors.New("malformed delta")
+// ErrMalformedDelta is returned for bytes that are not a delta of the expected size.
+var ErrMalformedDelta = errors.New("malformed delta")
 
 // AppendCopy appends an operation that copies a range of the base.
 func AppendCopy(delta []byte, offset int64, length int) []byte {
@@ -27,26 +27,26 @@ func appendLiteral(delta, literal []byte) []byte {
 	return append(binary.AppendUvarint(delta, uint64(len(literal))<<1), literal...)
 }
 
-// Apply decodes a delta into out. The decoded length must equal len(out).
-func Apply(out, delta []byte, base io.ReaderAt) error {
+// ApplyDelta decodes a delta into out. The decoded length must equal len(out).
+func ApplyDelta(out, delta []byte, base io.ReaderAt) error {
 	for len(delta) > 0 {
 		op, n := binary.Uvarint(delta)
 		length := op >> 1
 		if n <= 0 || length > uint64(len(out)) {
-			return ErrMalformed
+			return ErrMalformedDelta
 		}
 		part := out[:length]
 		delta, out = delta[n:], out[length:]
 		if op&1 == 0 {
 			if len(delta) < len(part) {
-				return ErrMalformed
+				return ErrMalformedDelta
 			}
 			delta = delta[copy(part, delta):]
 			continue
 		}
 		offset, n := binary.Uvarint(delta)
 		if n <= 0 || offset>>62 != 0 {
-			return ErrMalformed
+			return ErrMalformedDelta
 		}
 		if read, err := base.ReadAt(part, int64(offset)); read < len(part) {
 			return fmt.Errorf("read the base of a delta: %w", err)
@@ -54,7 +54,7 @@ func Apply(out, delta []byte, base io.ReaderAt) error {
 		delta = delta[n:]
 	}
 	if len(out) > 0 {
-		return ErrMalformed
+		return ErrMalformedDelta
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func random(seed byte, size int) []byte {
 // piece.
 func encoded(t *testing.T, base, piece []byte) int {
 	t.Helper()
-	x, err := NewIndex(bytes.NewReader(base), int64(len(base)))
+	x, err := NewDeltaIndex(bytes.NewReader(base), int64(len(base)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func encoded(t *testing.T, base, piece []byte) int {
 		return len(piece)
 	}
 	out := make([]byte, len(piece))
-	if err := Apply(out, delta, bytes.NewReader(base)); err != nil || !bytes.Equal(out, piece) {
+	if err := ApplyDelta(out, delta, bytes.NewReader(base)); err != nil || !bytes.Equal(out, piece) {
 		t.Fatalf("the delta does not yield the piece: %v", err)
 	}
 	return len(delta)
@@ -60,7 +60,7 @@ func FuzzAppend(f *testing.F) {
 	f.Fuzz(func(t *testing.T, base, added []byte, cut uint16) {
 		at := min(int(cut), len(base))
 		encoded(t, base, slices.Concat(base[at:], added, base[:at]))
-		_ = Apply(make([]byte, cut), added, bytes.NewReader(base)) // arbitrary input may fail, but must not panic
+		_ = ApplyDelta(make([]byte, cut), added, bytes.NewReader(base)) // arbitrary input may fail, but must not panic
 	})
 }
 
@@ -73,7 +73,7 @@ func TestApply_Malformed(t *testing.T) {
 		"truncated literal": appendLiteral(nil, []byte("abcd"))[:3],
 		"truncated offset":  AppendCopy(nil, 0, 4)[:1],
 	} {
-		if err := Apply(make([]byte, 4), delta, base); err == nil {
+		if err := ApplyDelta(make([]byte, 4), delta, base); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}

@@ -21,8 +21,8 @@ const (
 	shortest = 64
 )
 
-// Index finds the ranges that a piece shares with a base. It is safe for concurrent use.
-type Index struct {
+// DeltaIndex finds the ranges that a piece shares with a base. It is safe for concurrent use.
+type DeltaIndex struct {
 	base io.ReaderAt
 	size int64
 	// slots is a hash table in which a collision drops the later block. A slot holds the upper half
@@ -30,9 +30,9 @@ type Index struct {
 	slots []uint64
 }
 
-// NewIndex indexes a base in one pass.
-func NewIndex(base io.ReaderAt, size int64) (*Index, error) {
-	x := &Index{base: base, size: size, slots: make([]uint64, 2<<bits.Len64(uint64(size/block)))}
+// NewDeltaIndex indexes a base in one pass.
+func NewDeltaIndex(base io.ReaderAt, size int64) (*DeltaIndex, error) {
+	x := &DeltaIndex{base: base, size: size, slots: make([]uint64, 2<<bits.Len64(uint64(size/block)))}
 	buffer := make([]byte, 64*block)
 	for offset := int64(0); offset < size; offset += int64(len(buffer)) {
 		part := buffer[:min(int64(len(buffer)), size-offset)]
@@ -48,14 +48,14 @@ func NewIndex(base io.ReaderAt, size int64) (*Index, error) {
 	return x, nil
 }
 
-func (x *Index) slot(b []byte) (slot *uint64, tag uint64) {
+func (x *DeltaIndex) slot(b []byte) (slot *uint64, tag uint64) {
 	hi, lo := bits.Mul64(binary.LittleEndian.Uint64(b)^0x9e3779b97f4a7c15, binary.LittleEndian.Uint64(b[8:])^0xc2b2ae3d27d4eb4f)
 	hash := hi ^ lo
 	return &x.slots[hash&uint64(len(x.slots)-1)], hash >> 32
 }
 
 // Append appends the delta of a piece. It returns nil if the piece shares nothing with the base.
-func (x *Index) Append(delta, piece []byte) ([]byte, error) {
+func (x *DeltaIndex) Append(delta, piece []byte) ([]byte, error) {
 	var scratch []byte
 	done, misses := 0, 0 // piece[:done] is encoded
 	for at := 0; at+anchor <= len(piece); at++ {
@@ -88,7 +88,7 @@ func (x *Index) Append(delta, piece []byte) ([]byte, error) {
 
 // extend returns how many bytes at the end of left match the base before offset, and how many at the start of
 // right match it from offset on.
-func (x *Index) extend(left, right []byte, offset int64, scratch []byte) (before, after int, err error) {
+func (x *DeltaIndex) extend(left, right []byte, offset int64, scratch []byte) (before, after int, err error) {
 	for equal := true; equal && after < len(right) && offset+int64(after) < x.size; {
 		theirs := scratch[:min(int64(len(scratch)), int64(len(right)-after), x.size-offset-int64(after))]
 		if n, err := x.base.ReadAt(theirs, offset+int64(after)); n < len(theirs) {

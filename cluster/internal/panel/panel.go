@@ -7,8 +7,8 @@ import "github.com/theseusd/theseus/cluster/consensus"
 // observers is the most observers on the panel.
 const observers = 8
 
-// Of returns the voters and the first observers, without the member self.
-func Of(servers []consensus.Server, self string) (panel []consensus.Server) {
+// PanelOf returns the voters and the first observers, without the member self.
+func PanelOf(servers []consensus.Server, self string) (panel []consensus.Server) {
 	seen := 0
 	for _, s := range servers {
 		if !s.Voter {

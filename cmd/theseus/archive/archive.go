@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-const Help = `
+const FileHelp = `
 FILE may be - for stdin, an http or https URL, which is streamed to the cluster,
 or catalog:NAME, which is downloaded and verified first.`
 
@@ -33,8 +33,8 @@ type File struct {
 	Catalog *catalog.Catalog // set if the argument was catalog:NAME
 }
 
-// Open opens file, and hashes it if it can be read again.
-func Open(a *cli.App, c *cobra.Command, file string) (*File, error) {
+// OpenFile opens file, and hashes it if it can be read again.
+func OpenFile(a *cli.App, c *cobra.Command, file string) (*File, error) {
 	switch {
 	case file == "-":
 		return &File{ReadCloser: io.NopCloser(a.Stdin), Size: -1}, nil
@@ -111,8 +111,8 @@ func bareWord(file string) bool {
 	return !strings.ContainsAny(file, "/:") && strings.Trim(file, ".") != "" && file != "-"
 }
 
-// Named returns an error if the FILE argument is a bare word; see bareWord.
-func Named(c *cobra.Command, file string) error {
+// CheckFileName returns an error if the FILE argument is a bare word; see bareWord.
+func CheckFileName(c *cobra.Command, file string) error {
 	if !bareWord(file) {
 		return nil
 	}

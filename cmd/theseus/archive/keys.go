@@ -71,14 +71,14 @@ func create(path, text string) error {
 }
 
 // list builds the key list from the flags.
-func (f *listFlags) list(c *cobra.Command) (l keylist.List, err error) {
-	l = keylist.List{Number: 1, Threshold: 1}
+func (f *listFlags) list(c *cobra.Command) (l keylist.KeyList, err error) {
+	l = keylist.KeyList{Number: 1, Threshold: 1}
 	if f.after != "" {
 		text, err := textfile.ReadSignedJSON(f.after)
 		if err != nil {
 			return l, err
 		}
-		if l, err = keylist.After(string(text)); err != nil {
+		if l, err = keylist.KeyListAfter(string(text)); err != nil {
 			return l, fmt.Errorf("%s: %w", f.after, err)
 		}
 	}
@@ -143,7 +143,7 @@ func signKeys(file string, key staging.Key) error {
 	if err != nil {
 		return err
 	}
-	if _, err := keylist.Parse(string(text)); err != nil {
+	if _, err := keylist.ParseKeyList(string(text)); err != nil {
 		return err
 	}
 	there, err := textfile.ReadVerbatim(SignaturesOf(file), textfile.Limit)

@@ -108,7 +108,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 				err = cli.Usage(c, errors.New("expected --debs DIR without SERVICE.yaml, --version, --bin, --migrations and --manifest"))
 			}
 		} else if len(args) == 0 {
-			r, err = recipe(c, version, bins, migrations, manifest)
+			r, err = buildRecipe(c, version, bins, migrations, manifest)
 		} else if len(bins)+len(migrations) > 0 || manifest != "" {
 			err = cli.Usage(c, errors.New("a package holds either services or Theseus: give SERVICE.yaml without --bin, --migrations and --manifest"))
 		}
@@ -195,8 +195,8 @@ func formatFor(c *cobra.Command, asked, out string) (archivefile.Format, error) 
 	return f, nil
 }
 
-// recipe builds a staging.Recipe from the flags of build.
-func recipe(c *cobra.Command, version string, bins, migrations []string, manifest string) (r staging.Recipe, err error) {
+// buildRecipe builds a staging.Recipe from the flags of build.
+func buildRecipe(c *cobra.Command, version string, bins, migrations []string, manifest string) (r staging.Recipe, err error) {
 	r.Version = version
 	if len(bins) == 0 {
 		return r, cli.Usage(c, errors.New("--bin OS/ARCH=DIR is missing"))

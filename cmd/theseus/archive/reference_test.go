@@ -21,7 +21,7 @@ import (
 func builtCatalog(t *testing.T) (dir string) {
 	t.Helper()
 	dir, bin := t.TempDir(), t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.0")), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.0")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	r := staging.Recipe{Version: "1.1.0", Bins: map[string]string{"linux/amd64": bin}}
@@ -42,7 +42,7 @@ func TestOpen_CatalogReference(t *testing.T) {
 	a := &cli.App{Stderr: new(bytes.Buffer), Env: func(name string) string { return env[name] }}
 	c := &cobra.Command{}
 	c.SetContext(t.Context())
-	in, err := Open(a, c, "catalog:theseus-1.1.0")
+	in, err := OpenFile(a, c, "catalog:theseus-1.1.0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,12 +56,12 @@ func TestOpen_CatalogReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	for reference, kind := range map[string]model.Kind{"catalog:theseus": model.Refused, "catalog:theseus-2.0.0": model.NotFound} {
-		if _, err := Open(a, c, reference); model.KindOf(err) != kind {
+		if _, err := OpenFile(a, c, reference); model.KindOf(err) != kind {
 			t.Errorf("%s: %v", reference, err)
 		}
 	}
 	delete(env, "THESEUS_CATALOG")
-	if _, err = Open(a, c, "catalog:theseus"); cli.ExitCode(err) != 2 {
+	if _, err = OpenFile(a, c, "catalog:theseus"); cli.ExitCode(err) != 2 {
 		t.Errorf("without a catalog: %v", err)
 	}
 	if left, err := os.ReadDir(temp); len(left) > 0 || err != nil {

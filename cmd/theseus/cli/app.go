@@ -41,7 +41,7 @@ type App struct {
 	ExplainAfter time.Duration
 
 	// Local returns the context of this host's member, or an empty one. It may be nil.
-	Local func() contexts.Context
+	Local func() contexts.Login
 
 	lookUp func(string) (string, bool) // tells an empty variable from an unset one; may be nil
 

@@ -94,7 +94,7 @@ func (a *App) WithLocal(c *cobra.Command, do func(*client.Client) error) error {
 	if a.flags.endpoint != "" || a.flags.via != "" {
 		return Usage(c, errors.New("--local asks the member on this host: name no other endpoint or member"))
 	}
-	var in contexts.Context
+	var in contexts.Login
 	if a.Local != nil {
 		in = a.Local()
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Context is the saved login for one cluster.
-type Context struct {
+// Login is the saved login for one cluster.
+type Login struct {
 	Name      string   `json:"name"`
 	Cluster   string   `json:"cluster,omitempty"` // its id
 	Endpoints []string `json:"endpoints"`         // the members' URLs; the one used to log in comes first
@@ -29,14 +29,14 @@ type Context struct {
 	Expires   string   `json:"expires"` // expiry of the token, RFC 3339
 }
 
-// Book is the content of the contexts file.
-type Book struct {
-	Current  string    `json:"current,omitempty"` // name of the current context
-	Contexts []Context `json:"contexts"`
+// Contexts is the content of the contexts file.
+type Contexts struct {
+	Current  string  `json:"current,omitempty"` // name of the current context
+	Contexts []Login `json:"contexts"`
 }
 
-// Path returns the location of the user's contexts file, or "".
-func Path(env func(string) string) string {
+// ContextsPath returns the location of the user's contexts file, or "".
+func ContextsPath(env func(string) string) string {
 	dir := env("XDG_CONFIG_HOME")
 	if dir == "" && env("HOME") != "" {
 		dir = filepath.Join(env("HOME"), ".config")
@@ -47,9 +47,9 @@ func Path(env func(string) string) string {
 	return filepath.Join(dir, "theseus", "contexts.json")
 }
 
-// Read reads the file, which may be missing. It refuses a file that other users can read, because it holds
+// ReadContexts reads the file, which may be missing. It refuses a file that other users can read, because it holds
 // tokens.
-func Read(path string) (b Book, err error) {
+func ReadContexts(path string) (b Contexts, err error) {
 	if path == "" {
 		return b, nil
 	}
@@ -74,8 +74,8 @@ func Read(path string) (b Book, err error) {
 	return b, nil
 }
 
-// Change applies do to the file under a lock. Only the owner can read the result.
-func Change(path string, do func(*Book) error) error {
+// ChangeContexts applies do to the file under a lock. Only the owner can read the result.
+func ChangeContexts(path string, do func(*Contexts) error) error {
 	if path == "" {
 		return errors.New("write the contexts: neither HOME nor XDG_CONFIG_HOME is set")
 	}
@@ -84,7 +84,7 @@ func Change(path string, do func(*Book) error) error {
 		return fmt.Errorf("write the contexts: %w", err)
 	}
 	defer release()
-	b, err := Read(path)
+	b, err := ReadContexts(path)
 	if err == nil {
 		err = do(&b)
 	}
@@ -94,7 +94,7 @@ func Change(path string, do func(*Book) error) error {
 	return write(path, b)
 }
 
-func write(path string, b Book) error {
+func write(path string, b Contexts) error {
 	raw, err := json.MarshalIndent(b, "", "  ")
 	if err == nil {
 		err = durable.WriteBytes(path, 0o600, append(raw, '\n'))
@@ -106,7 +106,7 @@ func write(path string, b Book) error {
 }
 
 // Named returns the context with this name, or a NotFound problem that lists the others.
-func (b *Book) Named(name string) (*Context, error) {
+func (b *Contexts) Named(name string) (*Login, error) {
 	if i := b.index(name); i >= 0 {
 		return &b.Contexts[i], nil
 	}
@@ -117,12 +117,12 @@ func (b *Book) Named(name string) (*Context, error) {
 	return nil, model.Problemf(model.NotFound, "there is no context %q; the contexts are %q: `theseus login` creates one", name, names)
 }
 
-func (b *Book) index(name string) int {
-	return slices.IndexFunc(b.Contexts, func(c Context) bool { return c.Name == name })
+func (b *Contexts) index(name string) int {
+	return slices.IndexFunc(b.Contexts, func(c Login) bool { return c.Name == name })
 }
 
 // Of returns the context that has this endpoint, or nil.
-func (b *Book) Of(endpoint string) *Context {
+func (b *Contexts) Of(endpoint string) *Login {
 	for i, c := range b.Contexts {
 		if slices.Contains(c.Endpoints, endpoint) {
 			return &b.Contexts[i]
@@ -133,7 +133,7 @@ func (b *Book) Of(endpoint string) *Context {
 
 // Same reports whether two contexts refer to the same cluster, by ID or CA: a restore changes the ID, and a
 // rotation changes the CA. Addresses are not compared.
-func (c *Context) Same(other Context) bool {
+func (c *Login) Same(other Login) bool {
 	if c.Cluster != "" && c.Cluster == other.Cluster {
 		return true
 	}
@@ -148,7 +148,7 @@ func (c *Context) Same(other Context) bool {
 const pemEnd = "-----END CERTIFICATE-----"
 
 // Meet replaces c's endpoints, except the first, with those of peers. It reports whether they changed.
-func (c *Context) Meet(peers []model.Peer) (news bool) {
+func (c *Login) Meet(peers []model.Peer) (news bool) {
 	known := slices.Clone(c.Endpoints[:min(1, len(c.Endpoints))])
 	for _, p := range peers {
 		if p.ApiUrl != "" && !slices.Contains(known, p.ApiUrl) {
@@ -161,7 +161,7 @@ func (c *Context) Meet(peers []model.Peer) (news bool) {
 }
 
 // Put adds a context, or replaces the one of its name, and makes it the current one.
-func (b *Book) Put(c Context) {
+func (b *Contexts) Put(c Login) {
 	if i := b.index(c.Name); i >= 0 {
 		b.Contexts[i] = c
 	} else {
@@ -171,8 +171,8 @@ func (b *Book) Put(c Context) {
 }
 
 // Delete removes a context.
-func (b *Book) Delete(name string) {
-	b.Contexts = slices.DeleteFunc(b.Contexts, func(c Context) bool { return c.Name == name })
+func (b *Contexts) Delete(name string) {
+	b.Contexts = slices.DeleteFunc(b.Contexts, func(c Login) bool { return c.Name == name })
 	if b.Current == name {
 		b.Current = ""
 	}

@@ -35,7 +35,7 @@ type cluster struct {
 }
 
 // start creates a cluster in dir: it bootstraps the first member, and the others join it.
-func start(ctx context.Context, dir string, r release) (c *cluster, err error) {
+func start(ctx context.Context, dir string, r releaseOf) (c *cluster, err error) {
 	c = &cluster{}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		m, err := install(dir, name, r.daemon)

@@ -81,7 +81,7 @@ func run(ctx context.Context, a *cli.App, reaper *localrun.Reaper) error {
 	}
 }
 
-func tell(w io.Writer, c *cluster, r release, env string) {
+func tell(w io.Writer, c *cluster, r releaseOf, env string) {
 	fmt.Fprintf(w, `Three members are running, on this machine only, and beside each the example service kv.
 Open this page in a browser:
 

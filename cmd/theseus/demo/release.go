@@ -26,8 +26,8 @@ It can be rolled back until it is completed.
 `
 )
 
-// release is the demo's daemon, and the packages to try on it.
-type release struct {
+// releaseOf is the demo's daemon, and the packages to try on it.
+type releaseOf struct {
 	daemon   string
 	key      string // the public key of the packages; made for this run
 	signer   *staging.Key
@@ -36,7 +36,7 @@ type release struct {
 
 // makeRelease makes three versions of the installed theseusd below dir: one to run, a bad one and
 // a good one.
-func makeRelease(dir string) (r release, err error) {
+func makeRelease(dir string) (r releaseOf, err error) {
 	path, err := setup.Daemon()
 	if err != nil {
 		return r, err
@@ -45,7 +45,7 @@ func makeRelease(dir string) (r release, err error) {
 	if err != nil {
 		return r, err
 	}
-	var found buildstamp.Finder
+	var found buildstamp.StampFinder
 	found.Write(binary)
 	stamps := found.Stamps()
 	if len(stamps) != 1 {
@@ -58,7 +58,7 @@ func makeRelease(dir string) (r release, err error) {
 	}
 	relabelled := func(patch int) []byte { return buildstamp.Relabel(binary, stamps[0], version(patch)) }
 
-	r = release{daemon: filepath.Join(dir, "theseusd"), key: filepath.Join(dir, "demo.key.pub")}
+	r = releaseOf{daemon: filepath.Join(dir, "theseusd"), key: filepath.Join(dir, "demo.key.pub")}
 	if err := errors.Join(localrun.WriteProgram(r.daemon, bytes.NewReader(relabelled(0))), staging.Keygen(filepath.Join(dir, "demo.key"), "")); err != nil {
 		return r, err
 	}

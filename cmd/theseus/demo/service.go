@@ -50,7 +50,7 @@ func installService(dir, daemon, release string) error {
 }
 
 // packService returns a bad and a good package of the example service.
-func packService(ctx context.Context, dir string, r release) (packages []string, err error) {
+func packService(ctx context.Context, dir string, r releaseOf) (packages []string, err error) {
 	for _, p := range []struct{ name, version, fault, notes string }{{"bad", "1.0.1", "exits", badServiceNotes}, {"good", "1.1.0", "", goodServiceNotes}} {
 		source, file := filepath.Join(dir, "kv-"+p.name), filepath.Join(dir, fmt.Sprintf("kv-%s-%s.zip", p.name, p.version))
 		err := installService(filepath.Join(source, "dist"), r.daemon, p.version+" "+p.fault)

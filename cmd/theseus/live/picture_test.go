@@ -39,7 +39,7 @@ func TestPicture_PrefersActiveAndFailedMembers(t *testing.T) {
 func TestPicture_ShowsMemberSilentForLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		s := Open(&out, false, func() (int, int) { return 80, 24 })
+		s := OpenScreen(&out, false, func() (int, int) { return 80, 24 })
 		s.See(client.Upgrade{To: "1.1.0"}, Wording{}, nil, nil)
 		s.Lost("n1 restarts")
 		<-time.After(outageDelay / 2)

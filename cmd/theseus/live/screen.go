@@ -21,8 +21,8 @@ type Screen struct {
 	seen   bool
 }
 
-// Open starts a screen below the terminal's current output. The caller must close it.
-func Open(out io.Writer, colour bool, size func() (columns, rows int)) *Screen {
+// OpenScreen starts a screen below the terminal's current output. The caller must close it.
+func OpenScreen(out io.Writer, colour bool, size func() (columns, rows int)) *Screen {
 	s := &Screen{size: size, quit: make(chan struct{}), region: region{out: out}, scene: scene{colour: colour}}
 	s.ended.Go(s.tick)
 	return s

@@ -225,7 +225,7 @@ func invite(c *cobra.Command, a *cli.App, config *Config, selfUpgrade bool) erro
 		return a.Tell(nil, byHand)
 	}
 	ca, caErr := os.ReadFile(config.Data("tls/ca.pem"))
-	book, bookErr := contexts.Read(contexts.Path(a.Env))
+	book, bookErr := contexts.ReadContexts(contexts.ContextsPath(a.Env))
 	if err := cmp.Or(err, caErr, bookErr); err != nil {
 		return err
 	}

@@ -14,17 +14,17 @@ import (
 // LocalMember returns a context for the member that a configuration file describes, with a token that
 // may do only a few things; see package hosttoken.
 // It is empty unless this user can read that member's data directory.
-func LocalMember(configFile string) contexts.Context {
+func LocalMember(configFile string) contexts.Login {
 	c, err := ReadConfig(configFile)
 	if err != nil {
-		return contexts.Context{}
+		return contexts.Login{}
 	}
 	ca, caErr := os.ReadFile(c.Data("tls/ca.pem"))
 	token, err := hosttoken.Of(c.dataDir)
 	if caErr != nil || err != nil {
-		return contexts.Context{}
+		return contexts.Login{}
 	}
-	return contexts.Context{Endpoints: []string{c.Endpoint()}, CA: string(ca), Token: token}
+	return contexts.Login{Endpoints: []string{c.Endpoint()}, CA: string(ca), Token: token}
 }
 
 func localClient(c *Config) (*client.Client, error) {

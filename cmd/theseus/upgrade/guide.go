@@ -274,7 +274,7 @@ func refusesArchive(err error) bool {
 // archive opens the named package, prompting if necessary. It returns nil to use the staged one.
 func (g *guide) archive(staged string) (*archive.File, error) {
 	if g.file != "" {
-		return archive.Open(g.app, g.c, g.file)
+		return archive.OpenFile(g.app, g.c, g.file)
 	}
 	question := "Package: a file, a URL or catalog:NAME"
 	if staged != "" {
@@ -288,7 +288,7 @@ func (g *guide) archive(staged string) (*archive.File, error) {
 		if name == "" || name == "-" {
 			continue
 		}
-		in, err := archive.Open(g.app, g.c, name)
+		in, err := archive.OpenFile(g.app, g.c, name)
 		if err == nil || g.c.Context().Err() != nil {
 			return in, err
 		}

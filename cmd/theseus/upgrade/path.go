@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// path is the remaining hops to a version. It is derived from the cluster and the catalog alone.
-type path struct {
+// hopPath is the remaining hops to a version. It is derived from the cluster and the catalog alone.
+type hopPath struct {
 	from     hops.Position
 	hops     []hops.Hop
 	stops    []hops.Stop
@@ -31,7 +31,7 @@ type path struct {
 }
 
 // pending returns the first hop's upgrade if the cluster has it already, or nil.
-func (p path) pending() *client.Upgrade {
+func (p hopPath) pending() *client.Upgrade {
 	if p.record == nil || p.record.Completed {
 		return nil
 	}
@@ -74,7 +74,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 }
 
 // findPath plans the hops to the target. It changes nothing.
-func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *catalog.Catalog) (p path, err error) {
+func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *catalog.Catalog) (p hopPath, err error) {
 	if p.record, err = runs.OnRecord(ctx, api); err != nil {
 		return p, err
 	}
@@ -87,8 +87,8 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *
 			return p, err
 		}
 	}
-	target = hops.Through(p.stops, []catalog.Item{target})[0]
-	planned, err := p.plan(at, target, hops.Through(p.stops, in.Items()))
+	target = hops.WithStops(p.stops, []catalog.Item{target})[0]
+	planned, err := p.plan(at, target, hops.WithStops(p.stops, in.Items()))
 	if model.KindOf(err) == model.Refused && hops.Barrier(p.stops, target.Version) != "" {
 		var stops []string
 		for _, stop := range p.stops {
@@ -99,11 +99,11 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *
 	return planned, err
 }
 
-func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ path, err error) {
+func (p hopPath) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ hopPath, err error) {
 	p.from = at
 	u := p.pending()
 	if u == nil {
-		p.hops, p.warnings, err = hops.Plan(at, target, items)
+		p.hops, p.warnings, err = hops.PlanHops(at, target, items)
 		return p, err
 	}
 	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
@@ -114,7 +114,7 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 	}
 	first := items[i]
 	if !started(u) && !at.Runs(first) { // plan again, since a later package may have replaced one that failed
-		if p.hops, p.warnings, err = hops.Plan(at, target, items); err == nil && p.hops[0].Item.SHA256 != first.SHA256 {
+		if p.hops, p.warnings, err = hops.PlanHops(at, target, items); err == nil && p.hops[0].Item.SHA256 != first.SHA256 {
 			err = pendingUpgradeError(*u, target)
 		}
 		return p, err
@@ -122,7 +122,7 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 	hop := at.Hop(first)
 	hop.From = u.From
 	if first.SHA256 != target.SHA256 {
-		p.hops, p.warnings, err = hops.Plan(at.After(first), target, items)
+		p.hops, p.warnings, err = hops.PlanHops(at.After(first), target, items)
 	}
 	p.hops = append([]hops.Hop{hop}, p.hops...)
 	return p, err
@@ -144,7 +144,7 @@ func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 }
 
 // asPlan returns the path in the form of `theseus system upgrade plan`.
-func (p path) asPlan() model.Plan {
+func (p hopPath) asPlan() model.Plan {
 	target := p.hops[len(p.hops)-1].Item
 	plan := model.Plan{Service: target.Name, From: p.hops[0].From, To: target.Version, Warn: p.warnings}
 	for _, h := range p.hops {

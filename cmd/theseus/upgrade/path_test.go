@@ -31,7 +31,7 @@ func TestPath_ResumesFromRecord(t *testing.T) {
 		"of a service":          {client.Upgrade{Status: "working", Service: "kv", To: "1.1.1"}, "kv 1.1.1 already exists (working)"},
 		"completed":             {client.Upgrade{Status: "finished", Service: "kv", Completed: true}, "1.1.1 1.2.0"},
 	} {
-		p, err := path{record: &c.record}.plan(hops.Position{Theseus: "1.0.0"}, items[1], items)
+		p, err := hopPath{record: &c.record}.plan(hops.Position{Theseus: "1.0.0"}, items[1], items)
 		var versions []string
 		for _, h := range p.hops {
 			versions = append(versions, h.Item.Version)

@@ -82,7 +82,7 @@ func readOffer(a *cli.App, c *cobra.Command, api *client.Client, to *toFlags) (o
 	if o.stops, err = hops.Stops(c.Context(), in, from, target); err != nil {
 		return o, err
 	}
-	o.releases = archive.Candidates(hops.Through(o.stops, in.Items()), to.version)
+	o.releases = archive.Candidates(hops.WithStops(o.stops, in.Items()), to.version)
 	if barrier := hops.Barrier(o.stops, target); barrier != "" { // the catalog may lack the target
 		o.releases = append(o.releases, model.Release{Version: target, From: barrier}.String())
 	}

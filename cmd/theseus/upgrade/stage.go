@@ -28,11 +28,11 @@ func stageCommand(a *cli.App) *cobra.Command {
 Only the bytes that the cluster lacks are sent. If the connection breaks, the
 upload is resumed, through the next endpoint if THESEUS_ENDPOINT names several. The
 same command resumes it too, within a day.
-` + archive.Help
+` + archive.FileHelp
 	exclude := c.Flags().StringSlice("exclude", nil, "do not wait for this member, by name or id (repeatable)")
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := archive.Named(c, args[0]); err != nil {
+		if err := archive.CheckFileName(c, args[0]); err != nil {
 			return err
 		}
 		return wait(c, func() error {
@@ -43,7 +43,7 @@ same command resumes it too, within a day.
 }
 
 func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, exclude []string) error {
-	in, err := archive.Open(a, c, file)
+	in, err := archive.OpenFile(a, c, file)
 	if err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ func suggestService(err error, items []catalog.Item) error {
 // multiHop is one run of `theseus system upgrade --to`.
 type multiHop struct {
 	guide
-	path
+	hopPath
 	api   *client.Client
 	files map[string]*archive.File // by SHA-256
 	last  client.Upgrade           // the latest state seen of any hop
@@ -100,7 +100,7 @@ func upgradeThrough(g guide, t *toFlags) error {
 			return err
 		}
 		j := &multiHop{guide: g, api: api, files: map[string]*archive.File{}}
-		j.path, err = findPath(g.c.Context(), api, target, in)
+		j.hopPath, err = findPath(g.c.Context(), api, target, in)
 		if errors.Is(err, hops.ErrArrived) { // the last hop may have completed after an earlier command was killed
 			j.write(err.Error())
 			return j.verify(target.Version)

@@ -39,7 +39,7 @@ package and followed until it runs another version.
 Without a FILE, on a terminal, the command asks for what is missing: the address of a
 member, a login, the package. It shows the plan and the findings of a trial run on every
 member, and starts only after you confirm.
-` + toHelp + archive.Help
+` + toHelp + archive.FileHelp
 	run, maxWait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
 	wait := func(c *cobra.Command, do func() error) error {
 		// The start and every step after it describe their own timeouts.
@@ -73,7 +73,7 @@ member, and starts only after you confirm.
 		if len(args) > 1 {
 			return cli.Usage(c, fmt.Errorf("expected one FILE or a command"))
 		}
-		if err := errors.Join(archive.Named(c, args[0]), guided.unused(c)); err != nil {
+		if err := errors.Join(archive.CheckFileName(c, args[0]), guided.unused(c)); err != nil {
 			return err
 		}
 		return wait(c, func() error {
@@ -89,7 +89,7 @@ func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o 
 	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
 		return err
 	}
-	in, err := archive.Open(a, c, file)
+	in, err := archive.OpenFile(a, c, file)
 	if err != nil {
 		return err
 	}

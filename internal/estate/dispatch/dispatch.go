@@ -40,8 +40,8 @@ func FreeTurns(up *model.Upgrade) int {
 	return limit - len(up.Turns())
 }
 
-// Due reports whether a host waits for a turn, and not for the first hosts.
-func Due(up *model.Upgrade, row model.Progress) bool {
+// DueForTurn reports whether a host waits for a turn, and not for the first hosts.
+func DueForTurn(up *model.Upgrade, row model.Progress) bool {
 	return row.Step == model.StepWaiting && up.TurnOf(row.ID) == nil && (baked(up) || slices.Contains(up.Options.First, row.ID))
 }
 
@@ -56,7 +56,7 @@ func Baking(up *model.Upgrade) bool {
 	}
 	othersWait := false
 	for _, row := range up.Members {
-		if Due(up, row) {
+		if DueForTurn(up, row) {
 			return false
 		}
 		othersWait = othersWait || row.Step == model.StepWaiting

@@ -143,7 +143,7 @@ func blackoutKeys(b *model.Blackout) []key {
 }
 
 func withheldKeys(w *model.WithholdRequest) []key {
-	check := func(string) error { return withheld.Check(VersionOf(*w)) }
+	check := func(string) error { return withheld.CheckWithheld(VersionOf(*w)) }
 	return []key{
 		{name: "package", text: &w.Package, required: true, check: check},
 		{name: "version", text: &w.Version, check: check},
@@ -178,9 +178,9 @@ func alertKeys(a *model.SetupAlerts) []key {
 }
 
 func checkWindow(text string) error {
-	text, err := timetext.Window(text)
+	text, err := timetext.NormalWindow(text)
 	if err == nil {
-		_, err = window.Parse(text)
+		_, err = window.ParseWindow(text)
 	}
 	return err
 }

@@ -23,16 +23,16 @@ const (
 	lingering = 2 * time.Minute
 )
 
-// Source is a source of alerts with its last answer.
-type Source struct {
+// AlertSource is a source of alerts with its last answer.
+type AlertSource struct {
 	model.AlertSource
-	By    string `json:"by"`
-	SetAt string `json:"set-at"` // RFC 3339, like all times here
-	Seen  Seen   `json:"seen"`
+	By    string     `json:"by"`
+	SetAt string     `json:"set-at"` // RFC 3339, like all times here
+	Seen  AlertsSeen `json:"seen"`
 }
 
-// Seen is the leader's memory of a source's answers. It changes only if they do.
-type Seen struct {
+// AlertsSeen is the leader's memory of a source's answers. It changes only if they do.
+type AlertsSeen struct {
 	Boot   string   `json:"boot,omitempty"`  // of the leader that asks; see model.Member
 	Error  string   `json:"error,omitempty"` // why there is no answer
 	Since  string   `json:"since,omitempty"` // of the error, or since when some series has been firing
@@ -73,7 +73,7 @@ type Series struct {
 }
 
 // fire notes that an answer has the series.
-func (s *Series) fire(a Answer) {
+func (s *Series) fire(a AlertAnswer) {
 	switch counted := s.Since != "" && s.Last >= s.Since; {
 	case counted, a.Disturbed:
 		s.Outlasts = ""
@@ -86,8 +86,8 @@ func (s *Series) fire(a Answer) {
 	s.Since = cmp.Or(s.Since, a.At)
 }
 
-// Answer is the result of one query, with the circumstances.
-type Answer struct {
+// AlertAnswer is the result of one query, with the circumstances.
+type AlertAnswer struct {
 	Series    []string // the labels of each, sorted
 	Backing   Backing
 	Error     string
@@ -97,15 +97,15 @@ type Answer struct {
 }
 
 // Source returns the source with a name, or nil.
-func (r Record) Source(name string) *Source {
-	if i := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Name == name }); i >= 0 {
+func (r HoldRecord) Source(name string) *AlertSource {
+	if i := slices.IndexFunc(r.Sources, func(s AlertSource) bool { return s.Name == name }); i >= 0 {
 		return &r.Sources[i]
 	}
 	return nil
 }
 
 // ForLeader returns the record without the answers to earlier leaders, which may be of any age.
-func (r Record) ForLeader(boot string) Record {
+func (r HoldRecord) ForLeader(boot string) HoldRecord {
 	r.Sources = slices.Clone(r.Sources)
 	for i, s := range r.Sources {
 		if s.Seen.Boot != boot {
@@ -116,8 +116,8 @@ func (r Record) ForLeader(boot string) Record {
 }
 
 // After returns the memory with a further answer. An error ends no series.
-func (s Seen) After(a Answer) Seen {
-	next := Seen{Boot: s.Boot, Error: a.Error, Backing: a.Backing}
+func (s AlertsSeen) After(a AlertAnswer) AlertsSeen {
+	next := AlertsSeen{Boot: s.Boot, Error: a.Error, Backing: a.Backing}
 	if a.Error != "" || len(a.Series) > 0 {
 		next.Since = cmp.Or(s.Since, a.At)
 	}
@@ -164,7 +164,7 @@ func seriesOf(answer []string) (all []Series) {
 }
 
 // Firing returns the series of the last answer.
-func (s Seen) Firing() []model.Alert {
+func (s AlertsSeen) Firing() []model.Alert {
 	all := []model.Alert{}
 	for _, one := range s.Series {
 		if one.Since != "" {
@@ -175,7 +175,7 @@ func (s Seen) Firing() []model.Alert {
 }
 
 // Missing returns the firing series that an answer lacks.
-func (s Seen) Missing(answer []string) (all []model.Alert) {
+func (s AlertsSeen) Missing(answer []string) (all []model.Alert) {
 	present := seriesOf(answer)
 	for _, one := range s.Series {
 		if one.Since != "" && !slices.ContainsFunc(present, func(other Series) bool { return other.ID == one.ID }) {
@@ -186,17 +186,17 @@ func (s Seen) Missing(answer []string) (all []model.Alert) {
 }
 
 // Unknown returns the hold of a source that does not answer, or else one without a Cause.
-func (s Source) Unknown() Hold {
+func (s AlertSource) Unknown() RunHold {
 	if s.Seen.Error == "" {
-		return Hold{}
+		return RunHold{}
 	}
-	return Hold{Cause: model.WaitAlertsUnknown, Name: s.Name, Since: s.Seen.Since, IDs: []string{s.Name + ": no answer"},
+	return RunHold{Cause: model.WaitAlertsUnknown, Name: s.Name, Since: s.Seen.Since, IDs: []string{s.Name + ": no answer"},
 		Why: "an answer about the alerts of " + s.Name + ": " + s.Seen.Error}
 }
 
-// hold returns a Hold without hosts. It has no Cause if a run has accepted all. bakeStart is "" outside a bake.
-func (s Source) hold(accepted []string, bakeStart string) Hold {
-	h := Hold{Name: s.Name}
+// hold returns a RunHold without hosts. It has no Cause if a run has accepted all. bakeStart is "" outside a bake.
+func (s AlertSource) hold(accepted []string, bakeStart string) RunHold {
+	h := RunHold{Name: s.Name}
 	var firing, repeated []string
 	for _, one := range s.Seen.Series {
 		id := s.Name + ": " + one.Labels + " #" + one.ID // the labels may be cut short

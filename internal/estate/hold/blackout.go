@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// BlackoutLimit is the number of blackouts, and of those in Record.Past. An ended one makes room for a new one.
+// BlackoutLimit is the number of blackouts, and of those in HoldRecord.Past. An ended one makes room for a new one.
 const BlackoutLimit = 64
 
 // Blackout is a stored blackout.
@@ -30,7 +30,7 @@ func (b Blackout) State(now time.Time) model.BlackoutState {
 }
 
 // Blackout returns the blackout with a name, or nil.
-func (r Record) Blackout(name string) *Blackout {
+func (r HoldRecord) Blackout(name string) *Blackout {
 	if i := slices.IndexFunc(r.Blackouts, func(b Blackout) bool { return b.Name == name }); i >= 0 {
 		return &r.Blackouts[i]
 	}
@@ -38,7 +38,7 @@ func (r Record) Blackout(name string) *Blackout {
 }
 
 // Ended returns the names of the blackouts that have ended, in the order in which they were set.
-func (r Record) Ended(now time.Time) (names []string) {
+func (r HoldRecord) Ended(now time.Time) (names []string) {
 	for _, b := range r.Blackouts {
 		if b.State(now) == model.BlackoutEnded {
 			names = append(names, b.Name)
@@ -48,7 +48,7 @@ func (r Record) Ended(now time.Time) (names []string) {
 }
 
 // PutBlackout adds or replaces a blackout, and reports whether there was room. now is RFC 3339.
-func (r *Record) PutBlackout(b Blackout, now string) bool {
+func (r *HoldRecord) PutBlackout(b Blackout, now string) bool {
 	replaces := r.RemoveBlackout(b.Name, now)
 	for _, name := range r.Ended(timetext.Stored(now)) {
 		if len(r.Blackouts) >= BlackoutLimit {
@@ -63,7 +63,7 @@ func (r *Record) PutBlackout(b Blackout, now string) bool {
 }
 
 // RemoveBlackout reports whether there was a blackout with that name. now is RFC 3339.
-func (r *Record) RemoveBlackout(name, now string) bool {
+func (r *HoldRecord) RemoveBlackout(name, now string) bool {
 	old := r.Blackout(name)
 	if old == nil {
 		return false
@@ -80,12 +80,12 @@ func (r *Record) RemoveBlackout(name, now string) bool {
 }
 
 // BlackoutsOn returns the blackouts that hold any of some hosts at a time.
-func (r Record) BlackoutsOn(ids []string, e lease.Estate, at time.Time) (all []Hold) {
+func (r HoldRecord) BlackoutsOn(ids []string, e lease.Estate, at time.Time) (all []RunHold) {
 	for _, b := range r.Blackouts {
 		if b.State(at) != model.BlackoutActive {
 			continue
 		}
-		h := Hold{Cause: model.WaitBlackout, Name: b.Name, Hosts: Matching(e, b.On, ids), Since: b.From, Until: b.Until,
+		h := RunHold{Cause: model.WaitBlackout, Name: b.Name, Hosts: MatchingHosts(e, b.On, ids), Since: b.From, Until: b.Until,
 			Why: "the end of the blackout " + b.Name + " at " + b.Until}
 		if b.Reason != "" {
 			h.Why += " (" + b.Reason + ")"
@@ -99,8 +99,8 @@ func (r Record) BlackoutsOn(ids []string, e lease.Estate, at time.Time) (all []H
 
 // NextFree returns the first time from t on at which a window is open, and none of some hosts is or was in a blackout.
 // next is that window's method Next.
-func (r Record) NextFree(ids []string, e lease.Estate, next func(time.Time) time.Time, t time.Time) time.Time {
-	all := Record{Blackouts: slices.Concat(r.Blackouts, r.Past)}
+func (r HoldRecord) NextFree(ids []string, e lease.Estate, next func(time.Time) time.Time, t time.Time) time.Time {
+	all := HoldRecord{Blackouts: slices.Concat(r.Blackouts, r.Past)}
 	for {
 		t = next(t)
 		holds := all.BlackoutsOn(ids, e, t)

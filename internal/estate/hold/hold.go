@@ -11,19 +11,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Record holds the blackouts and the sources of alerts. It has no secrets.
-type Record struct {
+// HoldRecord holds the blackouts and the sources of alerts. It has no secrets.
+type HoldRecord struct {
 	Blackouts []Blackout `json:"blackouts,omitempty"`
 	// Past holds the elapsed parts of the blackouts that were changed or removed, so that their windows do not count as missed.
-	Past    []Blackout `json:"past,omitempty"`
-	Sources []Source   `json:"sources,omitempty"`
+	Past    []Blackout    `json:"past,omitempty"`
+	Sources []AlertSource `json:"sources,omitempty"`
 }
 
 // Empty reports whether nothing can hold a turn.
-func (r Record) Empty() bool { return len(r.Blackouts)+len(r.Sources) == 0 }
+func (r HoldRecord) Empty() bool { return len(r.Blackouts)+len(r.Sources) == 0 }
 
-// Hold is the effect of one blackout or source on a run. Its times are RFC 3339.
-type Hold struct {
+// RunHold is the effect of one blackout or source on a run. Its times are RFC 3339.
+type RunHold struct {
 	Cause model.WaitCause
 	Name  string   // of the blackout or the source
 	Hosts []string // the IDs of the waiting hosts that it holds
@@ -35,15 +35,15 @@ type Hold struct {
 }
 
 // Finding returns the name with which --ignore lifts the hold.
-func (h Hold) Finding() string {
+func (h RunHold) Finding() string {
 	if h.Cause == model.WaitBlackout {
 		return model.IgnoreBlackout
 	}
 	return model.IgnoreAlerts
 }
 
-// Matching returns those of some hosts that a selector matches. "" matches all.
-func Matching(e lease.Estate, selector string, ids []string) (matching []string) {
+// MatchingHosts returns those of some hosts that a selector matches. "" matches all.
+func MatchingHosts(e lease.Estate, selector string, ids []string) (matching []string) {
 	for _, id := range ids {
 		if selector == "" || label.Matches(selector, e.Members[id], e.Labels[id]) {
 			matching = append(matching, id)
@@ -53,7 +53,7 @@ func Matching(e lease.Estate, selector string, ids []string) (matching []string)
 }
 
 // Of returns the holds on the hosts that have yet to begin their turns in a run. An undo and a rollback have none.
-func (r Record) Of(up *model.Upgrade, e lease.Estate, now time.Time) (all []Hold) {
+func (r HoldRecord) Of(up *model.Upgrade, e lease.Estate, now time.Time) (all []RunHold) {
 	if r.Empty() || up.Rollback != "" || up.Archive.Hosts != nil && up.Archive.Hosts.Undo {
 		return nil
 	}
@@ -68,8 +68,8 @@ func (r Record) Of(up *model.Upgrade, e lease.Estate, now time.Time) (all []Hold
 	}
 	for _, s := range r.Sources {
 		h := s.hold(up.Options.Alerts, bakeStart(up, e, s.On))
-		h.Hosts = Matching(e, s.On, waiting)
-		h.First = Matching(e, s.On, firstHosts(up))
+		h.Hosts = MatchingHosts(e, s.On, waiting)
+		h.First = MatchingHosts(e, s.On, firstHosts(up))
 		if len(h.First) > 0 { // the others would get the updates that may have caused it
 			h.Hosts = waiting
 		}
@@ -89,7 +89,7 @@ func firstHosts(up *model.Upgrade) []string {
 
 // bakeStart returns when a run's last first host was done, or "" unless a host of a selector bakes.
 func bakeStart(up *model.Upgrade, e lease.Estate, selector string) (start string) {
-	if !dispatch.Baking(up) || len(Matching(e, selector, up.Options.First)) == 0 {
+	if !dispatch.Baking(up) || len(MatchingHosts(e, selector, up.Options.First)) == 0 {
 		return ""
 	}
 	for _, row := range dispatch.FirstHosts(up) {
@@ -98,8 +98,8 @@ func bakeStart(up *model.Upgrade, e lease.Estate, selector string) (start string
 	return start
 }
 
-// Accepted returns the model.Options.Alerts with which a run passes these holds too.
-func Accepted(o model.Options, holds []Hold) []string {
+// AcceptedAlerts returns the model.Options.Alerts with which a run passes these holds too.
+func AcceptedAlerts(o model.Options, holds []RunHold) []string {
 	ids := slices.Clone(o.Alerts)
 	for _, h := range holds {
 		ids = append(ids, h.IDs...)

@@ -26,7 +26,7 @@ func baking() *model.Upgrade {
 		Members: []model.Progress{{ID: "1", Step: model.StepDone, Attempt: 1, Since: minute(2)}, {ID: "2", Step: model.StepWaiting}}}
 }
 
-func causeOf(r Record, up *model.Upgrade) (causes model.WaitCause) {
+func causeOf(r HoldRecord, up *model.Upgrade) (causes model.WaitCause) {
 	for _, h := range r.Of(up, estate, now) {
 		causes += h.Cause
 	}
@@ -51,7 +51,7 @@ func TestOf_Blackout(t *testing.T) {
 	} {
 		b, up := Blackout{Blackout: model.Blackout{From: "2030-01-01T00:00:00Z", Until: "2030-02-01T00:00:00Z"}}, baking()
 		c.change(&b, up)
-		if got := causeOf(Record{Blackouts: []Blackout{b}}, up); (got != "") != c.holds {
+		if got := causeOf(HoldRecord{Blackouts: []Blackout{b}}, up); (got != "") != c.holds {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -59,7 +59,7 @@ func TestOf_Blackout(t *testing.T) {
 
 // A second start passes a blackout only to end a mix of versions.
 func TestOf_BlackoutOnSecondStart(t *testing.T) {
-	r := Record{Blackouts: []Blackout{{Blackout: model.Blackout{From: minute(0), Until: minute(9)}}}}
+	r := HoldRecord{Blackouts: []Blackout{{Blackout: model.Blackout{From: minute(0), Until: minute(9)}}}}
 	for name, archive := range map[string]model.Archive{
 		"theseusd": {Images: map[string]string{"linux/amd64": "new"}},
 		"service":  {Service: "web", Services: []model.ServiceBuild{{Name: "web", Image: "new"}}},
@@ -88,9 +88,9 @@ func TestOf_Alerts(t *testing.T) {
 		".Aaa.a.": "", ".Aaaa.a.": model.WaitAlertRepeated,
 		"..a.a.": model.WaitAlertRepeated, "..a.A.a": model.WaitAlertRepeated, "..?": model.WaitAlertsUnknown,
 	} {
-		s := Source{AlertSource: model.AlertSource{Name: "shop", On: "n1"}}
+		s := AlertSource{AlertSource: model.AlertSource{Name: "shop", On: "n1"}}
 		for i, c := range answers {
-			a := Answer{At: minute(i), Baking: true, Disturbed: unicode.IsUpper(c)}
+			a := AlertAnswer{At: minute(i), Baking: true, Disturbed: unicode.IsUpper(c)}
 			if unicode.IsLetter(c) {
 				a.Series = []string{string(unicode.ToLower(c))}
 			} else if c == '?' {
@@ -98,14 +98,14 @@ func TestOf_Alerts(t *testing.T) {
 			}
 			s.Seen = s.Seen.After(a)
 		}
-		r, up := Record{Sources: []Source{s}}, baking()
+		r, up := HoldRecord{Sources: []AlertSource{s}}, baking()
 		if got := causeOf(r, up); got != want {
 			t.Errorf("%s: got %q, want %q", answers, got, want)
 		}
 		if causeOf(r.ForLeader("next"), up) == "" {
 			t.Errorf("%s: a new leader trusts an old answer", answers)
 		}
-		up.Options.Alerts = Accepted(up.Options, r.Of(up, estate, now))
+		up.Options.Alerts = AcceptedAlerts(up.Options, r.Of(up, estate, now))
 		if got := causeOf(r, up); got != "" {
 			t.Errorf("%s: once accepted, got %q", answers, got)
 		}
@@ -113,9 +113,9 @@ func TestOf_Alerts(t *testing.T) {
 }
 
 func TestAfter_Bounded(t *testing.T) {
-	var s Seen
+	var s AlertsSeen
 	for round := range 5 {
-		a := Answer{At: "1", Baking: true}
+		a := AlertAnswer{At: "1", Baking: true}
 		for i := range 1000 {
 			a.Series = append(a.Series, fmt.Sprint(round, i, strings.Repeat("x", 1000)))
 		}

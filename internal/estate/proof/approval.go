@@ -45,7 +45,7 @@ func (a *Approval) TakeBack(list []model.PackageVersion) bool {
 		for _, alias := range a.Aliases[name] {
 			binaries = append(binaries, model.PackageChange{Name: source, To: alias})
 		}
-		if len(update.Withheld(binaries, update.WithFlavour(list, source), nil)) > 0 {
+		if len(update.WithheldNames(binaries, update.WithFlavour(list, source), nil)) > 0 {
 			delete(a.Aliases, name)
 		} else {
 			kept = append(kept, name)
@@ -59,8 +59,8 @@ func (a *Approval) TakeBack(list []model.PackageVersion) bool {
 // VersionOf returns the name of an update in an Approval.
 func VersionOf(u update.Update) string { return u.Source + "=" + u.Version() }
 
-// Bounded returns the newest approvals that are within ApprovalLimit. all is in the order of time.
-func Bounded(all []Approval) []Approval {
+// BoundApprovals returns the newest approvals that are within ApprovalLimit. all is in the order of time.
+func BoundApprovals(all []Approval) []Approval {
 	versions := 0
 	for i, one := range slices.Backward(all) {
 		versions += len(one.Versions)
@@ -85,7 +85,7 @@ func (a Approved) Add(one Approval) {
 
 // Baked says whether the first hosts have run an update. The state of a Verdict does not, since a missing approval, a waiver or
 // a withdrawal takes its place.
-func (r Rule) Baked(platform update.Platform, o Offer) model.BakeResult {
+func (r ProofRule) Baked(platform update.Platform, o Offer) model.BakeResult {
 	r.RequireApproval = false
 	r.Approved = nil
 	o.Withdrawn = false
@@ -101,7 +101,7 @@ func (r Rule) Baked(platform update.Platform, o Offer) model.BakeResult {
 }
 
 // LaterThan returns a later version of an update's source that the host has or is offered, or "".
-func (h *Host) LaterThan(u update.Update) string {
+func (h *Proof) LaterThan(u update.Update) string {
 	for _, one := range u.Binaries {
 		for _, o := range h.Offers {
 			isLater := func(other model.PackageChange) bool {
@@ -119,7 +119,7 @@ func (h *Host) LaterThan(u update.Update) string {
 }
 
 // LacksApproval reports whether an update needs an approval that nobody has given. A withheld one needs none.
-func (r Rule) LacksApproval(u update.Update) bool {
+func (r ProofRule) LacksApproval(u update.Update) bool {
 	_, approved := r.Approved[VersionOf(u)]
 	return r.RequireApproval && !approved && !r.withholds(u)
 }

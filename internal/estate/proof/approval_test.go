@@ -45,7 +45,7 @@ func TestJudge_WaiverEndsWithUndo(t *testing.T) {
 
 func TestBounded_KeepsNewest(t *testing.T) {
 	old, recent := Approval{Versions: make([]string, ApprovalLimit)}, Approval{Versions: []string{"a=2"}}
-	if got := Bounded([]Approval{old, recent}); len(got) != 1 || len(got[0].Versions) != 1 {
+	if got := BoundApprovals([]Approval{old, recent}); len(got) != 1 || len(got[0].Versions) != 1 {
 		t.Errorf("got %d approvals", len(got))
 	}
 }

@@ -25,7 +25,7 @@ type Batch struct {
 	Offsets map[string]time.Duration `json:"offsets,omitempty"`
 }
 
-func (h *Host) healthy(batch int) time.Duration {
+func (h *Proof) healthy(batch int) time.Duration {
 	b := h.Batches[batch]
 	healthy := b.Settled
 	for id, offset := range b.Offsets {
@@ -36,7 +36,7 @@ func (h *Host) healthy(batch int) time.Duration {
 
 // dropFailed takes back the time of the clocks that have failed or begun again. A version that had not finished such a bake
 // before begins again from zero.
-func (h *Host) dropFailed(now Clocks) {
+func (h *Proof) dropFailed(now Clocks) {
 	for id, old := range h.Clocks {
 		c, exists := now[id]
 		if exists && c.Crashes == old.Crashes {
@@ -57,7 +57,7 @@ func (h *Host) dropFailed(now Clocks) {
 }
 
 // Advance gives the installed versions the time that has passed on the clocks.
-func (h *Host) Advance(now Clocks) {
+func (h *Proof) Advance(now Clocks) {
 	h.dropFailed(now)
 	for n, b := range h.Batches {
 		h.Batches[n] = b.advanced(now)
@@ -86,7 +86,7 @@ func (b Batch) advanced(now Clocks) Batch {
 }
 
 // Baked returns, by binary, the installed versions that have had a whole bake on clocks that have ended.
-func (h *Host) Baked(bake time.Duration) map[string]string {
+func (h *Proof) Baked(bake time.Duration) map[string]string {
 	versions := map[string]string{}
 	for name, p := range h.Packages {
 		if h.Batches[p.Batch].Settled >= max(bake, LeastBake) {

@@ -18,14 +18,14 @@ import (
 
 // The bounds of one host's record.
 const (
-	PackageLimit = 8192 // installed binaries
-	OfferLimit   = 2048 // pending updates
-	keptLimit    = 3    // runs with downloads
-	formerLimit  = 2    // replaced versions of one binary
+	ProofPackageLimit = 8192 // installed binaries
+	OfferLimit        = 2048 // pending updates
+	keptLimit         = 3    // runs with downloads
+	formerLimit       = 2    // replaced versions of one binary
 )
 
-// Host is the record of one host. Its packages are unknown if it has none.
-type Host struct {
+// Proof is the record of one host. Its packages are unknown if it has none.
+type Proof struct {
 	Revision int                `json:"revision"` // counts the writes
 	Platform update.Platform    `json:"platform,omitempty"`
 	Packages map[string]Package `json:"packages,omitempty"` // by binary, without its architecture
@@ -39,7 +39,7 @@ type Host struct {
 type Package struct {
 	Version string `json:"version"`
 	Source  string `json:"source,omitempty"` // "" if it has the binary's name
-	// Batch is a key of Host.Batches. It is 0 while the host still runs the old code.
+	// Batch is a key of Proof.Batches. It is 0 while the host still runs the old code.
 	Batch   int      `json:"batch,omitempty"`
 	Former  []Former `json:"former,omitempty"`  // oldest first
 	Dropped string   `json:"dropped,omitempty"` // the version from which the host has gone back
@@ -69,7 +69,7 @@ func bareName(name string) string {
 
 // Observe brings the packages up to date, and returns the downgrades as the updates that they took back. Call Advance after it,
 // so that no version gains time after it was last seen.
-func (h *Host) Observe(s Sight) (changed bool, dropped []model.PackageChange) {
+func (h *Proof) Observe(s Sight) (changed bool, dropped []model.PackageChange) {
 	installed := h.lowestVersions(s.Installed)
 	for _, one := range s.Received {
 		version, has := installed[bareName(one.Name)]
@@ -111,7 +111,7 @@ func (h *Host) Observe(s Sight) (changed bool, dropped []model.PackageChange) {
 }
 
 // lowestVersions drops the architectures. A binary counts as updated once all of them are.
-func (h *Host) lowestVersions(installed map[string]string) map[string]string {
+func (h *Proof) lowestVersions(installed map[string]string) map[string]string {
 	lowest := make(map[string]string, len(installed))
 	for name, version := range installed {
 		name = bareName(name)
@@ -123,7 +123,7 @@ func (h *Host) lowestVersions(installed map[string]string) map[string]string {
 }
 
 // moved returns a package in another version, which has yet to run.
-func (h *Host) moved(p Package, version string) Package {
+func (h *Proof) moved(p Package, version string) Package {
 	next := Package{Version: version}
 	last := Former{p.Version, h.healthy(p.Batch)}
 	for _, f := range p.Former {
@@ -147,7 +147,7 @@ func (h *Host) moved(p Package, version string) Package {
 
 // Move records changes without a sight. An undo calls it beforehand, so that the versions lose their time even if the host does
 // not return, and Observe does not report them.
-func (h *Host) Move(changes []model.PackageChange) {
+func (h *Proof) Move(changes []model.PackageChange) {
 	for _, one := range changes {
 		name := bareName(one.Name)
 		p, known := h.Packages[name]
@@ -160,7 +160,7 @@ func (h *Host) Move(changes []model.PackageChange) {
 	}
 }
 
-func (h *Host) nextBatch() (next int) {
+func (h *Proof) nextBatch() (next int) {
 	for n := range h.Batches {
 		next = max(next, n)
 	}
@@ -168,7 +168,7 @@ func (h *Host) nextBatch() (next int) {
 }
 
 // tidyBatches keeps exactly the batches that have a package.
-func (h *Host) tidyBatches() {
+func (h *Proof) tidyBatches() {
 	used := map[int]Batch{}
 	for _, p := range h.Packages {
 		if p.Batch != 0 {

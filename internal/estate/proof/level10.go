@@ -9,7 +9,7 @@ import (
 // This file carries the proofs and the bakes of protocol level 10 into a host's first record.
 
 // AdoptProven counts some versions, by binary, as having passed a bake, unless the host has an earlier one.
-func (h *Host) AdoptProven(versions map[string]string, bake time.Duration) {
+func (h *Proof) AdoptProven(versions map[string]string, bake time.Duration) {
 	for name, version := range versions {
 		name = bareName(name)
 		if p, installed := h.Packages[name]; installed && h.Platform.Compare(p.Version, version) >= 0 {
@@ -20,7 +20,7 @@ func (h *Host) AdoptProven(versions map[string]string, bake time.Duration) {
 }
 
 // AdoptBake gives the installed updates of a run all the time that its clock has.
-func (h *Host) AdoptBake(id string, changes []model.PackageChange) {
+func (h *Proof) AdoptBake(id string, changes []model.PackageChange) {
 	batch := h.nextBatch()
 	h.Batches[batch] = Batch{Offsets: map[string]time.Duration{id: 0}}
 	for _, one := range changes {

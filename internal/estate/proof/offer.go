@@ -24,7 +24,7 @@ type Download struct {
 }
 
 // KeptRuns returns the IDs of the runs whose downloads the host keeps, which are the newest few.
-func (h *Host) KeptRuns() (ids []string) {
+func (h *Proof) KeptRuns() (ids []string) {
 	for _, o := range h.Offers {
 		if o.Kept.Run != "" && !slices.Contains(ids, o.Kept.Run) {
 			ids = append(ids, o.Kept.Run)
@@ -35,7 +35,7 @@ func (h *Host) KeptRuns() (ids []string) {
 }
 
 // Spend records that a turn uses up the downloads of a run.
-func (h *Host) Spend(run string) {
+func (h *Proof) Spend(run string) {
 	for i, o := range h.Offers {
 		if o.Kept.Run == run {
 			h.Offers[i].Kept = Download{}
@@ -49,7 +49,7 @@ func (o Offer) Is(u update.Update) bool {
 }
 
 // Offer returns an update with what the host knows about it. now is its first sight if it knows nothing.
-func (h *Host) Offer(u update.Update, now string) Offer {
+func (h *Proof) Offer(u update.Update, now string) Offer {
 	for _, old := range h.Offers {
 		if old.Is(u) {
 			return Offer{Update: u, Seen: min(old.Seen, now), Withdrawn: old.Withdrawn, Kept: old.Kept}
@@ -59,7 +59,7 @@ func (h *Host) Offer(u update.Update, now string) Offer {
 }
 
 // Lacks reports whether an update would change the host.
-func (h *Host) Lacks(u update.Update) bool {
+func (h *Proof) Lacks(u update.Update) bool {
 	return slices.ContainsFunc(u.Binaries, func(one model.PackageChange) bool {
 		p, installed := h.Packages[bareName(one.Name)]
 		if !installed {
@@ -70,11 +70,11 @@ func (h *Host) Lacks(u update.Update) bool {
 }
 
 // MayLack is like Lacks, and also true if the host's packages are unknown.
-func (h *Host) MayLack(u update.Update) bool { return len(h.Packages) == 0 || h.Lacks(u) }
+func (h *Proof) MayLack(u update.Update) bool { return len(h.Packages) == 0 || h.Lacks(u) }
 
 // MayRun reports whether the host may have installed an update, even since its record. It cannot if it lacks that source,
 // or leaves the update out.
-func (h *Host) MayRun(u update.Update) bool {
+func (h *Proof) MayRun(u update.Update) bool {
 	if slices.ContainsFunc(h.Offers, func(o Offer) bool { return o.Is(u) && o.Held() != "" }) {
 		return false
 	}
@@ -87,7 +87,7 @@ func (h *Host) MayRun(u update.Update) bool {
 }
 
 // Unoffered returns the later versions that another host has, of the binaries for which h knows no update. Its lists may be old.
-func (h *Host) Unoffered(other Host) (changes []model.PackageChange) {
+func (h *Proof) Unoffered(other Proof) (changes []model.PackageChange) {
 	offered := map[string]bool{}
 	for _, o := range h.Offers {
 		for _, one := range o.Binaries {

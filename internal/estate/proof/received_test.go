@@ -7,7 +7,7 @@ import (
 )
 
 func TestObserve_DowngradeWithinTurn(t *testing.T) {
-	var h Host
+	var h Proof
 	h.Observe(Sight{Installed: map[string]string{"a": "1", "b": "1"}})
 	_, dropped := h.Observe(Sight{Installed: map[string]string{"a": "1", "b": "2"},
 		Received: []model.PackageChange{{Name: "a", From: "1", To: "2"}, {Name: "b", From: "1", To: "2"}}})

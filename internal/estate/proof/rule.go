@@ -14,8 +14,8 @@ import (
 // LeastBake is the time that a bake of length zero gives and asks for, so that a version still needs one passed check.
 const LeastBake = time.Nanosecond
 
-// Rule decides which updates a host may install.
-type Rule struct {
+// ProofRule decides which updates a host may install.
+type ProofRule struct {
 	Staged         bool // the host follows first hosts
 	First          []FirstHost
 	Bake           time.Duration
@@ -31,7 +31,7 @@ type Rule struct {
 
 // FirstHost is a first host as it is now.
 type FirstHost struct {
-	Host
+	Proof
 	Name        string
 	Illness     string              // "" if it is not known to be ill
 	Unpatchable bool                // it is not enabled, or cannot refresh
@@ -39,8 +39,8 @@ type FirstHost struct {
 }
 
 // NewFirstHost indexes a record.
-func NewFirstHost(name string, h Host, illness string) FirstHost {
-	f := FirstHost{Host: h, Name: name, Illness: illness, bySource: map[string][]string{}}
+func NewFirstHost(name string, h Proof, illness string) FirstHost {
+	f := FirstHost{Proof: h, Name: name, Illness: illness, bySource: map[string][]string{}}
 	for name, p := range h.Packages {
 		source := cmp.Or(p.Source, name)
 		f.bySource[source] = append(f.bySource[source], name)
@@ -48,7 +48,7 @@ func NewFirstHost(name string, h Host, illness string) FirstHost {
 	return f
 }
 
-// Verdict is the result of a Rule for one update.
+// Verdict is the result of a ProofRule for one update.
 type Verdict struct {
 	State     model.UpdateState
 	Why       string
@@ -60,7 +60,7 @@ type Verdict struct {
 }
 
 // Judge applies the rule to an update for a host of a platform.
-func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
+func (r ProofRule) Judge(platform update.Platform, o Offer) Verdict {
 	found := map[standing][]string{} // the first hosts' names
 	why := map[standing]string{}
 	v := Verdict{Approval: r.Approved[VersionOf(o.Update)]}
@@ -120,7 +120,7 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 	return is(model.UpdateProven, "")
 }
 
-func (r Rule) withholds(u update.Update) bool {
+func (r ProofRule) withholds(u update.Update) bool {
 	if len(r.Withheld) == 0 {
 		return false
 	}
@@ -128,7 +128,7 @@ func (r Rule) withholds(u update.Update) bool {
 	for _, one := range u.Binaries {
 		sources[bareName(one.Name)] = u.Source
 	}
-	return len(update.Withheld(u.Binaries, r.Withheld, sources)) > 0
+	return len(update.WithheldNames(u.Binaries, r.Withheld, sources)) > 0
 }
 
 // standing is what one first host says about an update. Among the binaries of a source, the highest counts.

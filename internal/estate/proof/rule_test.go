@@ -23,7 +23,7 @@ var (
 
 // staging is a first host with the runs that watch it.
 type staging struct {
-	Host
+	Proof
 	sight   Sight
 	clocks  Clocks
 	illness string
@@ -32,7 +32,7 @@ type staging struct {
 
 // play applies steps that are parted by semicolons. The host looks at itself after each.
 func play(steps string) *staging {
-	s := &staging{Host: Host{Platform: bookworm}, clocks: Clocks{}}
+	s := &staging{Proof: Proof{Platform: bookworm}, clocks: Clocks{}}
 	s.sight = Sight{Installed: map[string]string{"bash:amd64": "1"}, Sources: sources}
 	for step := range strings.SplitSeq(steps, ";") {
 		s.step(strings.Fields(step)...)
@@ -83,17 +83,17 @@ func (s *staging) step(words ...string) {
 	s.Advance(s.clocks)
 }
 
-func ruleOf(first ...*staging) Rule {
-	r := Rule{Staged: true, Bake: bake, Now: now}
+func ruleOf(first ...*staging) ProofRule {
+	r := ProofRule{Staged: true, Bake: bake, Now: now}
 	for i, s := range first {
-		r.First = append(r.First, NewFirstHost(fmt.Sprint("n", i+1), s.Host, s.illness))
+		r.First = append(r.First, NewFirstHost(fmt.Sprint("n", i+1), s.Proof, s.illness))
 	}
 	return r
 }
 
 func openssl(version string) Offer {
 	changes := []model.PackageChange{{Name: "libssl", From: "0", To: version}, {Name: "openssl", From: "0", To: version}}
-	return Offer{Update: update.Group(changes, sources)[0], Seen: model.Stamp(now)}
+	return Offer{Update: update.GroupUpdates(changes, sources)[0], Seen: model.Stamp(now)}
 }
 
 const (
@@ -145,28 +145,28 @@ func TestJudge_Histories(t *testing.T) {
 }
 
 func TestJudge_Terms(t *testing.T) {
-	wait := func(r *Rule, _ *Offer) { r.Now = now.Add(bake) }
-	ignore := func(r *Rule, _ *Offer) { r.IgnoreUnproven = true }
-	both := func(r *Rule, o *Offer) {
+	wait := func(r *ProofRule, _ *Offer) { r.Now = now.Add(bake) }
+	ignore := func(r *ProofRule, _ *Offer) { r.IgnoreUnproven = true }
+	both := func(r *ProofRule, o *Offer) {
 		wait(r, o)
 		ignore(r, o)
 	}
 	for name, c := range map[string]struct {
 		steps  string
-		change func(*Rule, *Offer)
+		change func(*ProofRule, *Offer)
 		want   string
 	}{
-		"withheld":                {proven, func(r *Rule, _ *Offer) { r.Withheld = []model.PackageVersion{{Package: "libssl"}} }, "withheld"},
-		"withdrawn":               {proven, func(_ *Rule, o *Offer) { o.Withdrawn = true }, "withdrawn"},
-		"no first host":           {proven, func(r *Rule, _ *Offer) { r.First = nil }, "no-first"},
-		"unknown first host":      {proven, func(r *Rule, _ *Offer) { r.First = append(r.First, FirstHost{}) }, "unproven"},
-		"longer bake":             {proven, func(r *Rule, _ *Offer) { r.Bake *= 2 }, "baking"},
-		"no bake, and no check":   {"has libssl 2", func(r *Rule, _ *Offer) { r.Bake = 0 }, "baking"},
+		"withheld":                {proven, func(r *ProofRule, _ *Offer) { r.Withheld = []model.PackageVersion{{Package: "libssl"}} }, "withheld"},
+		"withdrawn":               {proven, func(_ *ProofRule, o *Offer) { o.Withdrawn = true }, "withdrawn"},
+		"no first host":           {proven, func(r *ProofRule, _ *Offer) { r.First = nil }, "no-first"},
+		"unknown first host":      {proven, func(r *ProofRule, _ *Offer) { r.First = append(r.First, FirstHost{}) }, "unproven"},
+		"longer bake":             {proven, func(r *ProofRule, _ *Offer) { r.Bake *= 2 }, "baking"},
+		"no bake, and no check":   {"has libssl 2", func(r *ProofRule, _ *Offer) { r.Bake = 0 }, "baking"},
 		"untried, after its wait": {wholeBake, wait, "ready"},
 		"held, after a wait":      {"has libssl 1", wait, "unproven"},
 		"ignored":                 {"has libssl 1", ignore, "untried"},
 		"ignored, after its wait": {"has libssl 1", both, "ready"},
-		"ignored, but on its way": {"has libssl 1", func(r *Rule, o *Offer) {
+		"ignored, but on its way": {"has libssl 1", func(r *ProofRule, o *Offer) {
 			both(r, o)
 			r.First[0].Offers = []Offer{*o}
 		}, "unproven"},
@@ -239,7 +239,7 @@ func TestJudge_KernelIsItsImage(t *testing.T) {
 	sources := map[string]string{"linux-libc-dev": "linux", "linux-image-generic": "linux-meta", "linux-image-virtual": "linux-meta",
 		"linux-image-aws": "linux-meta-aws"}
 	changes := []model.PackageChange{{Name: "linux-image-generic", From: "1", To: "2"}, {Name: "linux-libc-dev", From: "1", To: "2"}}
-	offer := Offer{Update: update.Group(changes, sources)[0], Seen: model.Stamp(now)}
+	offer := Offer{Update: update.GroupUpdates(changes, sources)[0], Seen: model.Stamp(now)}
 	for image, want := range map[string]model.UpdateState{
 		"linux-image-generic 2": model.UpdateProven,
 		"linux-image-virtual 2": model.UpdateProven,

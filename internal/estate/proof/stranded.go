@@ -9,7 +9,7 @@ import (
 
 // ProvenBefore returns the latest proven version that a host lacks, among those before an offer. It returns none if the host
 // has an offer or a download of that version, which a catch-up then installs.
-func (r Rule) ProvenBefore(h Host, later Offer) (_ update.Update, found bool) {
+func (r ProofRule) ProvenBefore(h Proof, later Offer) (_ update.Update, found bool) {
 	for _, version := range r.versionsBefore(h.Platform, later.Update) {
 		u := update.Update{Source: later.Source}
 		for _, one := range later.Binaries {
@@ -28,7 +28,7 @@ func (r Rule) ProvenBefore(h Host, later Offer) (_ update.Update, found bool) {
 }
 
 // versionsBefore returns the earlier versions of an update that the first hosts have had, the latest first.
-func (r Rule) versionsBefore(platform update.Platform, u update.Update) (all []string) {
+func (r ProofRule) versionsBefore(platform update.Platform, u update.Update) (all []string) {
 	for _, first := range r.First {
 		for _, one := range u.Binaries {
 			for _, version := range first.Packages[bareName(one.Name)].versions() {

@@ -1,5 +1,5 @@
 // Package received defines the record of the updates that each host has received, and answers questions about it.
-// Package fsm applies the log by Host.With, so a change of its result needs a new protocol level.
+// Package fsm applies the log by Received.With, so a change of its result needs a new protocol level.
 package received
 
 import (
@@ -13,8 +13,8 @@ import (
 // A host's record holds its last Limit installations, which is as many as it keeps old versions of. Beyond PackageLimit it
 // holds only those of the last two patches.
 const (
-	Limit        = 16
-	PackageLimit = 1024
+	ReceivedLimit = 16
+	PackageLimit  = 1024
 )
 
 // Installation is a turn that has changed the packages of a host.
@@ -35,12 +35,12 @@ type Installation struct {
 	FailedBake string `json:"failed-bake,omitempty"` // the first run whose bake the host has failed with these updates
 }
 
-// Host holds the installations of one host, newest first.
-type Host []Installation
+// Received holds the installations of one host, newest first.
+type Received []Installation
 
 // With returns the record with the host's row of a run. The same run may be added again in a later state.
-func (h Host) With(up *model.Upgrade, row model.Progress) Host {
-	if !hostrun.Is(up) || row.Host == nil {
+func (h Received) With(up *model.Upgrade, row model.Progress) Received {
+	if !hostrun.IsPatch(up) || row.Host == nil {
 		return h
 	}
 	h = slices.Clone(h)
@@ -80,7 +80,7 @@ func installationOf(up *model.Upgrade, row model.Progress) Installation {
 }
 
 // Bounded drops the installations beyond the limits.
-func (h Host) Bounded() Host {
+func (h Received) Bounded() Received {
 	patches := map[string]bool{}
 	packages := 0
 	for i, in := range h {
@@ -88,7 +88,7 @@ func (h Host) Bounded() Host {
 			patches[in.Patch] = true
 		}
 		packages += len(in.Packages)
-		if i == Limit || len(patches) > 2 && packages > PackageLimit {
+		if i == ReceivedLimit || len(patches) > 2 && packages > PackageLimit {
 			return h[:i]
 		}
 	}
@@ -106,7 +106,7 @@ func (in Installation) Brought(change model.PackageChange) bool {
 }
 
 // Of returns the installations of a patch.
-func (h Host) Of(patch string) (some Host) {
+func (h Received) Of(patch string) (some Received) {
 	for _, in := range h {
 		if in.Patch == patch {
 			some = append(some, in)
@@ -116,7 +116,7 @@ func (h Host) Of(patch string) (some Host) {
 }
 
 // Packages returns the changes of all installations.
-func (h Host) Packages() (all []model.PackageChange) {
+func (h Received) Packages() (all []model.PackageChange) {
 	for _, in := range h {
 		all = append(all, in.Packages...)
 	}
@@ -124,7 +124,7 @@ func (h Host) Packages() (all []model.PackageChange) {
 }
 
 // LastUndoable returns the newest installation that the host can undo of its last patch, unless an undo has followed.
-func (h Host) LastUndoable() (_ Installation, found bool) {
+func (h Received) LastUndoable() (_ Installation, found bool) {
 	for _, in := range h {
 		if in.Patch == h[0].Patch && in.Undoable {
 			return in, true
@@ -134,6 +134,6 @@ func (h Host) LastUndoable() (_ Installation, found bool) {
 }
 
 // PatchedSince reports whether the newest installation belongs to another patch than one that has reached the host.
-func (h Host) PatchedSince(patch string) bool {
+func (h Received) PatchedSince(patch string) bool {
 	return len(h) > 0 && h[0].Patch != "" && h[0].Patch != patch
 }

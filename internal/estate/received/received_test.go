@@ -14,7 +14,7 @@ func patched(n, packages int) *model.Upgrade {
 		Members: []model.Progress{{ID: "a", Claimed: fmt.Sprintf("%03d", n), Host: work}}}
 }
 
-func recordOf(runs ...*model.Upgrade) (h Host) {
+func recordOf(runs ...*model.Upgrade) (h Received) {
 	for _, up := range runs {
 		h = h.With(up, up.Members[0]).Bounded()
 	}
@@ -22,7 +22,7 @@ func recordOf(runs ...*model.Upgrade) (h Host) {
 }
 
 func TestHost_Bounds(t *testing.T) {
-	for packages, want := range map[int]int{1: Limit, PackageLimit / 4: 4, 2 * PackageLimit: 2} {
+	for packages, want := range map[int]int{1: ReceivedLimit, PackageLimit / 4: 4, 2 * PackageLimit: 2} {
 		var runs []*model.Upgrade
 		for n := range 40 {
 			runs = append(runs, patched(n, packages), patched(n, packages))

@@ -8,9 +8,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// TakenBack returns the mark of a patch that later undos have taken back, with the IDs of their hosts, or nil. An undo is
+// TakenBackMark returns the mark of a patch that later undos have taken back, with the IDs of their hosts, or nil. An undo is
 // newer than its patch, so the history has it for as long.
-func TakenBack(patch *model.Upgrade, history []model.Upgrade) *model.TakenBack {
+func TakenBackMark(patch *model.Upgrade, history []model.Upgrade) *model.TakenBack {
 	if !hostrun.Updates(patch) {
 		return nil
 	}
@@ -43,7 +43,7 @@ func TakenBack(patch *model.Upgrade, history []model.Upgrade) *model.TakenBack {
 func firstUndo(history []model.Upgrade, turn model.Progress, installed []model.PackageChange) *model.Upgrade {
 	for i := range slices.Backward(history) {
 		undo := &history[i]
-		if !hostrun.Is(undo) || !undo.Archive.Hosts.Undo {
+		if !hostrun.IsPatch(undo) || !undo.Archive.Hosts.Undo {
 			continue
 		}
 		row := undo.Member(turn.ID)

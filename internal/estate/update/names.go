@@ -26,8 +26,8 @@ var wrappers = []struct {
 	{lazyregexp.New(`^(.+?)(?:-` + architectures + `)?-signed(?:-` + architectures + `)?$`), "$1"},
 }
 
-// Canonical returns the name that an advisory has for a source package, such as linux for linux-signed-amd64.
-func Canonical(source string) string {
+// CanonicalName returns the name that an advisory has for a source package, such as linux for linux-signed-amd64.
+func CanonicalName(source string) string {
 	if !strings.Contains(source, "signed") && !strings.HasPrefix(source, "linux-") {
 		return source
 	}
@@ -39,9 +39,9 @@ func Canonical(source string) string {
 	return source
 }
 
-// Means reports whether a name stands for a binary: it is the binary's own, or that of its source.
-func Means(name, binary string, sources map[string]string) bool {
-	return name == binary || name == bare(binary) || Canonical(name) == SourceOf(binary, sources)
+// NameMeans reports whether a name stands for a binary: it is the binary's own, or that of its source.
+func NameMeans(name, binary string, sources map[string]string) bool {
+	return name == binary || name == bare(binary) || CanonicalName(name) == SourceOf(binary, sources)
 }
 
 func bare(name string) string {
@@ -71,8 +71,8 @@ func (b Builds) Sources() map[string]string {
 	return sources
 }
 
-// Withheld names the changes that a list keeps out: all binaries of each update that it names.
-func Withheld(changes []model.PackageChange, list []model.PackageVersion, sources map[string]string) []string {
+// WithheldNames names the changes that a list keeps out: all binaries of each update that it names.
+func WithheldNames(changes []model.PackageChange, list []model.PackageVersion, sources map[string]string) []string {
 	return Builds{}.Withheld(changes, list, sources)
 }
 
@@ -85,14 +85,14 @@ func (b Builds) Withheld(changes []model.PackageChange, list []model.PackageVers
 	}
 	entries := map[string][]model.PackageVersion{} // by source
 	for _, entry := range WithFlavours(list, changing) {
-		for _, source := range []string{Canonical(entry.Source), sourceOf(entry.Package)} {
+		for _, source := range []string{CanonicalName(entry.Source), sourceOf(entry.Package)} {
 			entries[source] = append(entries[source], entry)
 		}
 	}
 	matched := map[string]bool{} // by source
 	for _, one := range changes {
 		covers := func(entry model.PackageVersion) bool {
-			return withheld.Covers(entry, one.To) || withheld.Covers(entry, WithoutRebuild(one.To)) || withheld.Covers(entry, b[one.Name].Version)
+			return withheld.VersionCovers(entry, one.To) || withheld.VersionCovers(entry, WithoutRebuild(one.To)) || withheld.VersionCovers(entry, b[one.Name].Version)
 		}
 		source, former := sourceOf(one.Name), SourceOf(one.Name, sources) // a binary can move to another source
 		if slices.ContainsFunc(entries[source], covers) || slices.ContainsFunc(entries[former], covers) {

@@ -21,7 +21,7 @@ func TestCanonical(t *testing.T) {
 		"linux-base": "", "fwupd": "", "python-signedjson": "", "rust-unsigned-varint": "",
 	} {
 		for _, source := range append(strings.Fields(sources), want) {
-			if got := Canonical(source); got != want {
+			if got := CanonicalName(source); got != want {
 				t.Errorf("%s: got %s, want %s", source, got, want)
 			}
 		}
@@ -33,7 +33,7 @@ func TestWithheld_WithoutBuilds(t *testing.T) {
 	sources := map[string]string{"image": "linux-signed-amd64", "headers": "linux"}
 	for version, want := range map[string]string{"2": "image headers:i386", "2+b2": "", "3": ""} {
 		list := []model.PackageVersion{{Package: "other", Source: "linux-signed-arm64", Version: version}}
-		if got := strings.Join(Withheld(changes, list, sources), " "); got != want {
+		if got := strings.Join(WithheldNames(changes, list, sources), " "); got != want {
 			t.Errorf("%s: got %q, want %q", version, got, want)
 		}
 	}
@@ -48,7 +48,7 @@ func TestWithheld_KernelFlavour(t *testing.T) {
 		{Package: "linux", Source: "linux", Version: "8"}: "linux-aws linux-image-aws",
 		{Package: "linux-libc-dev", Source: "linux"}:      "linux-libc-dev",
 	} {
-		if got := strings.Join(Withheld(changes, []model.PackageVersion{entry}, sources), " "); got != want {
+		if got := strings.Join(WithheldNames(changes, []model.PackageVersion{entry}, sources), " "); got != want {
 			t.Errorf("%s: got %q, want %q", entry, got, want)
 		}
 	}

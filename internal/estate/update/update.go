@@ -38,11 +38,11 @@ func (u Update) Replaced() (old string) {
 
 // SourceOf returns the source of a binary, whose name may have an architecture. sources may lack a binary that has its source's name.
 func SourceOf(name string, sources map[string]string) string {
-	return Canonical(cmp.Or(sources[name], sources[bare(name)], bare(name)))
+	return CanonicalName(cmp.Or(sources[name], sources[bare(name)], bare(name)))
 }
 
-// Group returns the updates among the changes of one patch, sorted by source. It leaves removals out.
-func Group(changes []model.PackageChange, sources map[string]string) (all []Update) {
+// GroupUpdates returns the updates among the changes of one patch, sorted by source. It leaves removals out.
+func GroupUpdates(changes []model.PackageChange, sources map[string]string) (all []Update) {
 	places := map[string]int{}
 	for _, one := range changes {
 		if strings.HasPrefix(one.To, "(") { // such as model.PackageRemoved

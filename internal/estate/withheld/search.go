@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// KeptBack counts the tries of one opening in which the package manager did not install a suspect. Its keys are NAME=VERSION.
-type KeptBack map[string]int
+// MissedTries counts the tries of one opening in which the package manager did not install a suspect. Its keys are NAME=VERSION.
+type MissedTries map[string]int
 
 // keptBackLimit is the count at which a suspect waits for the next opening.
 const keptBackLimit = 3
@@ -17,7 +17,7 @@ const keptBackLimit = 3
 //
 // It takes half of the suspects of one failure. The last one is tried alone, so that a failure by chance withholds nothing.
 // An update that needs another suspect is kept back. It gets its next try after the others, and its last with all that are left.
-func NextTry(suspects []model.Withheld, kept KeptBack) []model.PackageVersion {
+func NextTry(suspects []model.Withheld, kept MissedTries) []model.PackageVersion {
 	tries := func(w model.Withheld) int { return kept[w.String()] }
 	open := slices.DeleteFunc(slices.Clone(suspects), func(w model.Withheld) bool { return tries(w) >= keptBackLimit })
 	if len(open) == 0 {
@@ -30,5 +30,5 @@ func NextTry(suspects []model.Withheld, kept KeptBack) []model.PackageVersion {
 	if tries(next) < keptBackLimit-1 {
 		open = open[:max(1, len(open)/2)]
 	}
-	return Versions(open)
+	return WithheldVersions(open)
 }

@@ -25,8 +25,8 @@ var (
 	validVersion = lazyregexp.New(`^([0-9]{1,9}:)?[0-9][\w.+~^-]{0,127}$`)
 )
 
-// Check returns a model.Malformed problem unless p can name a package and a version.
-func Check(p model.PackageVersion) error {
+// CheckWithheld returns a model.Malformed problem unless p can name a package and a version.
+func CheckWithheld(p model.PackageVersion) error {
 	for _, name := range []string{p.Package, cmp.Or(p.Source, p.Package)} {
 		if !validName.MatchString(name) {
 			return model.Problemf(model.Malformed,
@@ -40,23 +40,23 @@ func Check(p model.PackageVersion) error {
 	return nil
 }
 
-// Versions returns the entries without their reasons.
-func Versions(entries []model.Withheld) (list []model.PackageVersion) {
+// WithheldVersions returns the entries without their reasons.
+func WithheldVersions(entries []model.Withheld) (list []model.PackageVersion) {
 	for _, one := range entries {
 		list = append(list, one.PackageVersion)
 	}
 	return list
 }
 
-// Covers reports whether an entry's version stands for that of an update. Epochs do not count: people leave them out,
+// VersionCovers reports whether an entry's version stands for that of an update. Epochs do not count: people leave them out,
 // and they can differ among the binaries of one source.
-func Covers(entry model.PackageVersion, version string) bool {
+func VersionCovers(entry model.PackageVersion, version string) bool {
 	plain := func(v string) string { return v[strings.Index(v, ":")+1:] }
 	return entry.Version == "" || plain(entry.Version) == plain(version)
 }
 
-// Among returns the names of the changes that a list withholds. sources gives the source of each installed package.
-func Among(changes []model.PackageChange, list []model.PackageVersion, sources map[string]string) (names []string) {
+// WithheldAmong returns the names of the changes that a list withholds. sources gives the source of each installed package.
+func WithheldAmong(changes []model.PackageChange, list []model.PackageVersion, sources map[string]string) (names []string) {
 	sourceOf := func(name string) string {
 		name, _, _ = strings.Cut(name, ":")
 		return cmp.Or(sources[name], name)
@@ -66,7 +66,7 @@ func Among(changes []model.PackageChange, list []model.PackageVersion, sources m
 		for _, one := range changes {
 			source := sourceOf(one.Name)
 			named := source == entry.Source || source == sourceOf(entry.Package)
-			if named && Covers(entry, one.To) {
+			if named && VersionCovers(entry, one.To) {
 				matched[source] = true
 			}
 		}
@@ -79,13 +79,13 @@ func Among(changes []model.PackageChange, list []model.PackageVersion, sources m
 	return names
 }
 
-// Matches reports whether an entry withholds one of the changes.
-func Matches(entry model.PackageVersion, changes []model.PackageChange, sources map[string]string) bool {
-	return len(Among(changes, []model.PackageVersion{entry}, sources)) > 0
+// Withholds reports whether an entry withholds one of the changes.
+func Withholds(entry model.PackageVersion, changes []model.PackageChange, sources map[string]string) bool {
+	return len(WithheldAmong(changes, []model.PackageVersion{entry}, sources)) > 0
 }
 
-// Of returns the entries that withhold some changes: one for each source.
-func Of(changes []model.PackageChange, sources map[string]string) (list []model.PackageVersion) {
+// WithheldFor returns the entries that withhold some changes: one for each source.
+func WithheldFor(changes []model.PackageChange, sources map[string]string) (list []model.PackageVersion) {
 	seen := map[string]bool{}
 	for _, one := range changes {
 		name, _, _ := strings.Cut(one.Name, ":")
@@ -94,7 +94,7 @@ func Of(changes []model.PackageChange, sources map[string]string) (list []model.
 			entry.Version = ""
 		}
 		removal := strings.HasPrefix(one.To, "(")
-		if !removal && !seen[entry.Source] && Check(entry) == nil {
+		if !removal && !seen[entry.Source] && CheckWithheld(entry) == nil {
 			seen[entry.Source] = true
 			list = append(list, entry)
 		}
@@ -102,8 +102,8 @@ func Of(changes []model.PackageChange, sources map[string]string) (list []model.
 	return list
 }
 
-// Reason shortens a text to ReasonLimit.
-func Reason(text string) string {
+// ShortReason shortens a text to ReasonLimit.
+func ShortReason(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if len(text) <= ReasonLimit {
 		return text

@@ -24,7 +24,7 @@ func TestAmong_WholeSource(t *testing.T) {
 		{Package: "mount", Version: "2.38"}:      "",
 		{Package: "moun"}:                        "",
 	} {
-		if got := strings.Join(Among(changes, []model.PackageVersion{entry}, sources), " "); got != want {
+		if got := strings.Join(WithheldAmong(changes, []model.PackageVersion{entry}, sources), " "); got != want {
 			t.Errorf("%s withholds %q, want %q", entry, got, want)
 		}
 	}

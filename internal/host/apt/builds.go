@@ -12,7 +12,7 @@ import (
 
 // origin returns the source of b. A signed package names the version that it signs in Built-Using.
 func (b binary) origin() model.Build {
-	source := update.Canonical(b.source)
+	source := update.CanonicalName(b.source)
 	if source == b.source {
 		return model.Build{Source: source, Version: b.sourceVersion}
 	}

@@ -68,17 +68,17 @@ type sourceUpdate struct {
 var rebuildSuffix = lazyregexp.New(`\+b\d+$`)
 
 // bySource groups changes, with the smallest downloads first. settled holds the changes for which there is nothing to read.
-func bySource(changes []model.PackageChange, installed, offered []binary) (groups []sourceUpdate, settled cve.Readings) {
+func bySource(changes []model.PackageChange, installed, offered []binary) (groups []sourceUpdate, settled cve.CVEReadings) {
 	for _, one := range changes {
 		next, found := findBinary(offered, one.Name, one.To)
 		from := installedSource(installed, one, next.source)
 		alone := []model.PackageChange{one}
 		switch {
 		case !found, from == "" && (!system.IsNew(one) || system.HasKernel(alone)):
-			settled = append(settled, cve.FailedReading(alone, errNoVersions))
+			settled = append(settled, cve.FailedCVEReading(alone, errNoVersions))
 			continue
 		case from == "", isDowngrade(one), system.IsNew(one) && deb.Compare(from, next.sourceVersion) >= 0:
-			settled = append(settled, cve.Reading{Updates: alone})
+			settled = append(settled, cve.CVEReading{Updates: alone})
 			continue
 		}
 		span := fmt.Sprint(next.source, " ", from, " ", next.sourceVersion, rebuildSuffix.FindString(one.To))
@@ -116,7 +116,7 @@ func installedSource(installed []binary, one model.PackageChange, source string)
 
 // ReadFixes implements pkgmgr.Manager.
 func (Manager) ReadFixes(ctx context.Context, p pkgmgr.Patch, changes []model.PackageChange,
-	known cve.Readings, fetch bool) (cve.Readings, error) {
+	known cve.CVEReadings, fetch bool) (cve.CVEReadings, error) {
 	if !disk.Exists(p.File("apt.conf")) { // no freeze has filled p
 		if err := copyLists(p); err != nil {
 			return nil, err
@@ -127,7 +127,7 @@ func (Manager) ReadFixes(ctx context.Context, p pkgmgr.Patch, changes []model.Pa
 		return nil, err
 	}
 	groups, all := bySource(changes, parseBinaries(disk.ReadText(DpkgStatus)), offered)
-	reusable := map[string]cve.Reading{}
+	reusable := map[string]cve.CVEReading{}
 	for _, r := range known {
 		if r.Unknown == "" || fetch && !r.Expired() { // debs that are at hand are worth another try
 			reusable[r.Span] = r
@@ -156,7 +156,7 @@ func binaries(ctx context.Context, p pkgmgr.Patch, names ...string) ([]binary, e
 var wrapperSource = lazyregexp.New(`-signed\b|^linux-(meta|latest)\b`)
 
 // readSource reads the ids of g. tried is false if the time has run out, or a deb may not be fetched.
-func readSource(ctx context.Context, p pkgmgr.Patch, g sourceUpdate, fetch bool) (r cve.Reading, tried bool) {
+func readSource(ctx context.Context, p pkgmgr.Patch, g sourceUpdate, fetch bool) (r cve.CVEReading, tried bool) {
 	var log changelog
 	var err error
 	for _, b := range g.debs[:min(len(g.debs), 3)] {
@@ -165,18 +165,18 @@ func readSource(ctx context.Context, p pkgmgr.Patch, g sourceUpdate, fetch bool)
 		}
 	}
 	if why, lasts := err.(unreadable); lasts {
-		return cve.Reading{Unknown: string(why)}, ctx.Err() == nil
+		return cve.CVEReading{Unknown: string(why)}, ctx.Err() == nil
 	}
 	if err != nil {
-		return cve.FailedReading(nil, err), ctx.Err() == nil && err != errNotFetched
+		return cve.FailedCVEReading(nil, err), ctx.Err() == nil && err != errNotFetched
 	}
 	next := g.debs[0]
 	all := deb.ParseChangelog(log.text)
 	entries, err := deb.Between(all, g.from, next.sourceVersion)
 	r.CVEs = deb.CVEs(slices.Concat(entries, deb.ParseChangelog(log.rebuild)))
 	switch {
-	case len(r.CVEs) > cve.MaxIDs:
-		r = cve.Reading{Unknown: fmt.Sprintf("the changelog names more than %d ids", cve.MaxIDs)}
+	case len(r.CVEs) > cve.MaxCVEs:
+		r = cve.CVEReading{Unknown: fmt.Sprintf("the changelog names more than %d ids", cve.MaxCVEs)}
 	case err != nil:
 		r.Unknown = err.Error()
 	case wrapperSource.MatchString(next.source) && !slices.ContainsFunc(all, func(e deb.Entry) bool { return e.Source == "linux" }):

@@ -28,13 +28,13 @@ var partName = lazyregexp.New(`^([\w:-]+|[\w:-][\w:.-]*\.conf)$`)
 // readFormerSettings returns "" unless the host is taken over, and unattended-upgrades would run otherwise.
 // apt cannot skip a file, so it reads the others once more. The take-over only turns settings off that are off by default.
 func readFormerSettings(ctx context.Context) (formerSettings, error) {
-	if !disk.Exists(takeover.AptFile) || !disk.Exists(unattendedSums) {
+	if !disk.Exists(takeover.TakeoverAptFile) || !disk.Exists(unattendedSums) {
 		return "", nil
 	}
 	args := []string{"dump"}
-	parts, _ := filepath.Glob(filepath.Dir(takeover.AptFile) + "/*") // the pattern is valid
+	parts, _ := filepath.Glob(filepath.Dir(takeover.TakeoverAptFile) + "/*") // the pattern is valid
 	for _, file := range append(parts, "/etc/apt/apt.conf") {
-		if file != takeover.AptFile && partName.MatchString(filepath.Base(file)) && disk.ReadText(file) != "" {
+		if file != takeover.TakeoverAptFile && partName.MatchString(filepath.Base(file)) && disk.ReadText(file) != "" {
 			args = append(args, "-c", file)
 		}
 	}

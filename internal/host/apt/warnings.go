@@ -50,7 +50,7 @@ func Unattended(ctx context.Context) []string {
 		what += " and reboot"
 	}
 	return []string{"unattended-upgrades may " + what + " on its own, and installs versions that still bake: `" +
-		takeover.Command + "` turns it off"}
+		takeover.TakeoverCommand + "` turns it off"}
 }
 
 var (

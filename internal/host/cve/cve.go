@@ -16,13 +16,13 @@ import (
 // fixesFile remembers the CVE ids of the latest updates of each package.
 const fixesFile = system.PatchDir + "/fixes.json"
 
-// MaxIDs keeps a host's ids well within one message between members.
-const MaxIDs = 30000
+// MaxCVEs keeps a host's ids well within one message between members.
+const MaxCVEs = 30000
 
 const notRead = "not read yet"
 
-// Reading holds the CVE ids of some updates.
-type Reading struct {
+// CVEReading holds the CVE ids of some updates.
+type CVEReading struct {
 	Updates []model.PackageChange
 	Span    string    `json:",omitempty"` // the source package and its two versions
 	CVEs    []string  `json:",omitempty"`
@@ -31,25 +31,25 @@ type Reading struct {
 }
 
 // Expired reports whether the ids should be read again.
-func (r Reading) Expired() bool { return !r.Expires.IsZero() && time.Now().After(r.Expires) }
+func (r CVEReading) Expired() bool { return !r.Expires.IsZero() && time.Now().After(r.Expires) }
 
-// FailedReading is a reading that is tried again later.
-func FailedReading(updates []model.PackageChange, err error) Reading {
-	return Reading{Updates: updates, Unknown: fmt.Sprintf("%.300v", err), Expires: time.Now().Add(6 * time.Hour)}
+// FailedCVEReading is a reading that is tried again later.
+func FailedCVEReading(updates []model.PackageChange, err error) CVEReading {
+	return CVEReading{Updates: updates, Unknown: fmt.Sprintf("%.300v", err), Expires: time.Now().Add(6 * time.Hour)}
 }
 
-// Readings holds the CVE ids of many updates.
-type Readings []Reading
+// CVEReadings holds the CVE ids of many updates.
+type CVEReadings []CVEReading
 
-// Remembered returns the readings that the host has saved.
-func Remembered() (all Readings) {
+// RememberedCVEs returns the readings that the host has saved.
+func RememberedCVEs() (all CVEReadings) {
 	if json.Unmarshal([]byte(disk.ReadText(fixesFile)), &all) != nil {
 		return nil // the ids are read again
 	}
 	return all
 }
 
-func (all Readings) of(one model.PackageChange) Reading {
+func (all CVEReadings) of(one model.PackageChange) CVEReading {
 	for _, r := range all {
 		for _, read := range r.Updates {
 			if read.Name == one.Name && read.From == one.From && read.To == one.To {
@@ -57,11 +57,11 @@ func (all Readings) of(one model.PackageChange) Reading {
 			}
 		}
 	}
-	return Reading{Unknown: notRead}
+	return CVEReading{Unknown: notRead}
 }
 
 // Fixes groups changes by their ids.
-func (all Readings) Fixes(changes []model.PackageChange) (groups []model.Fixes) {
+func (all CVEReadings) Fixes(changes []model.PackageChange) (groups []model.Fixes) {
 	for _, one := range changes {
 		r := all.of(one)
 		i := slices.IndexFunc(groups, func(g model.Fixes) bool { return g.Unknown == r.Unknown && slices.Equal(g.CVEs, r.CVEs) })
@@ -73,11 +73,11 @@ func (all Readings) Fixes(changes []model.PackageChange) (groups []model.Fixes) 
 			groups[i].Packages = append(groups[i].Packages, one.Name)
 		}
 	}
-	room := MaxIDs
+	room := MaxCVEs
 	for i, g := range groups {
 		if len(g.CVEs) > room {
 			groups[i].CVEs = nil
-			groups[i].Unknown = fmt.Sprintf("the updates name more than %d ids", MaxIDs)
+			groups[i].Unknown = fmt.Sprintf("the updates name more than %d ids", MaxCVEs)
 		}
 		room -= len(groups[i].CVEs)
 	}
@@ -85,7 +85,7 @@ func (all Readings) Fixes(changes []model.PackageChange) (groups []model.Fixes) 
 }
 
 // without returns the readings without the updates that drop selects.
-func (all Readings) without(drop func(model.PackageChange) bool) (rest Readings) {
+func (all CVEReadings) without(drop func(model.PackageChange) bool) (rest CVEReadings) {
 	for _, r := range all {
 		r.Updates = slices.DeleteFunc(slices.Clone(r.Updates), drop)
 		if len(r.Updates) > 0 {
@@ -95,19 +95,19 @@ func (all Readings) without(drop func(model.PackageChange) bool) (rest Readings)
 	return rest
 }
 
-// Known returns the remembered CVE ids of updates. It runs no program.
-func Known(changes []model.PackageChange) []model.Fixes {
-	return Remembered().Fixes(changes)
+// KnownCVEs returns the remembered CVE ids of updates. It runs no program.
+func KnownCVEs(changes []model.PackageChange) []model.Fixes {
+	return RememberedCVEs().Fixes(changes)
 }
 
-// Unknown marks the CVE ids of all changes as unknown.
-func Unknown(changes []model.PackageChange, why string) []model.Fixes {
-	return Readings{{Updates: changes, Unknown: why}}.Fixes(changes)
+// UnknownCVEs marks the CVE ids of all changes as unknown.
+func UnknownCVEs(changes []model.PackageChange, why string) []model.Fixes {
+	return CVEReadings{{Updates: changes, Unknown: why}}.Fixes(changes)
 }
 
-// Due reports whether ReadFixes may add to Known.
-func Due(changes []model.PackageChange) bool {
-	all := Remembered()
+// CVEsDue reports whether ReadFixes may add to KnownCVEs.
+func CVEsDue(changes []model.PackageChange) bool {
+	all := RememberedCVEs()
 	return slices.ContainsFunc(changes, func(one model.PackageChange) bool {
 		r := all.of(one)
 		return r.Unknown == notRead || r.Expired()
@@ -115,7 +115,7 @@ func Due(changes []model.PackageChange) bool {
 }
 
 // Replace remembers all, with read in place of the readings for the packages in changes.
-func (all Readings) Replace(changes []model.PackageChange, read Readings) error {
+func (all CVEReadings) Replace(changes []model.PackageChange, read CVEReadings) error {
 	names := system.NamesOf(changes)
 	others := all.without(func(one model.PackageChange) bool { return slices.Contains(names, one.Name) })
 	text, err := json.Marshal(append(others, read.without(system.IsNew)...)) // each kernel has a new name, which would stay for ever

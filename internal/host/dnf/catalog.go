@@ -33,7 +33,7 @@ func query(ctx context.Context, options []string, changes []model.PackageChange)
 	all := map[string][]offer{}
 	for _, m := range offerRow.FindAllStringSubmatch(out, -1) {
 		if name := rpmName(m[1], m[2]); m[2] != "src" {
-			all[name] = append(all[name], offer{m[3], m[4], model.Build{Source: update.Canonical(m[5]), Version: m[6]}})
+			all[name] = append(all[name], offer{m[3], m[4], model.Build{Source: update.CanonicalName(m[5]), Version: m[6]}})
 		}
 	}
 	return all, err

@@ -179,8 +179,8 @@ func (Manager) Warnings(context.Context) []string { return Automatic() }
 func Automatic() []string {
 	applies := appliesUpdates.MatchString(disk.ReadText("/etc/dnf/automatic.conf"))
 	for name, installs := range map[string]bool{"dnf-automatic-install": true, "dnf-automatic": applies, "dnf5-automatic": applies} {
-		if installs && disk.Exists("/etc/systemd/system/timers.target.wants/"+name+".timer") && !disk.Exists(takeover.DropIn(name)) {
-			return []string{"dnf-automatic installs updates on its own: `" + takeover.Command + "` turns it off"}
+		if installs && disk.Exists("/etc/systemd/system/timers.target.wants/"+name+".timer") && !disk.Exists(takeover.TakeoverDropIn(name)) {
+			return []string{"dnf-automatic installs updates on its own: `" + takeover.TakeoverCommand + "` turns it off"}
 		}
 	}
 	return nil
@@ -216,7 +216,7 @@ var sourceRow = lazyregexp.New(`(?m)^(\S+) ` + sourceRPM + `$`)
 func parseSourceRPMs(text string) update.Builds {
 	builds := update.Builds{}
 	for _, m := range sourceRow.FindAllStringSubmatch(text, -1) {
-		builds[m[1]] = model.Build{Source: update.Canonical(m[2]), Version: m[3]}
+		builds[m[1]] = model.Build{Source: update.CanonicalName(m[2]), Version: m[3]}
 	}
 	return builds
 }

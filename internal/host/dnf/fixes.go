@@ -34,7 +34,7 @@ func advisories(ctx context.Context, options ...string) (map[string]map[string][
 
 // ReadFixes implements pkgmgr.Manager.
 func (Manager) ReadFixes(ctx context.Context, _ pkgmgr.Patch, changes []model.PackageChange,
-	_ cve.Readings, _ bool) (all cve.Readings, err error) {
+	_ cve.CVEReadings, _ bool) (all cve.CVEReadings, err error) {
 	described, err := advisories(ctx)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (Manager) ReadFixes(ctx context.Context, _ pkgmgr.Patch, changes []model.Pa
 		return nil, err
 	}
 	for _, one := range changes {
-		r := cve.Reading{Updates: []model.PackageChange{one}, Expires: time.Now().Add(24 * time.Hour)} // advisories get amended
+		r := cve.CVEReading{Updates: []model.PackageChange{one}, Expires: time.Now().Add(24 * time.Hour)} // advisories get amended
 		for version, ids := range references[one.Name] {
 			isUpdate := !system.IsNew(one) && one.To != pkgmgr.Replaced
 			if isUpdate && rpm.Compare(version, one.From) > 0 && rpm.Compare(version, one.To) <= 0 {

@@ -111,10 +111,10 @@ func TestRealApt_Fixes(t *testing.T) {
 		pending, err := apt.Manager{}.Pending(h.Context(), h.config)
 		h.Check(err)
 		h.wantFixes(h.readFixes(pending.Packages, false), "{...[] not read yet}")
-		fakehost.Equal(h.Host, cve.Due(pending.Packages), true)
+		fakehost.Equal(h.Host, cve.CVEsDue(pending.Packages), true)
 		h.readFixes(pending.Packages, true)
-		h.wantFixes(cve.Known(pending.Packages), strings.Replace(c.want, "linux-image-7 ", "", 1))
-		fakehost.Equal(h.Host, cve.Due(pending.Packages), false)
+		h.wantFixes(cve.KnownCVEs(pending.Packages), strings.Replace(c.want, "linux-image-7 ", "", 1))
+		fakehost.Equal(h.Host, cve.CVEsDue(pending.Packages), false)
 		h.Says(h.sh("find "+h.patch.Dir+" -name '*.deb'"), "")
 	})
 }

@@ -130,7 +130,7 @@ func (h *realHost) freeze(w way) (changes []model.PackageChange, leftOut []strin
 	h.Files("-"+p.Dir, p.Repository()+"/")
 	if w == fromDebs {
 		h.sh("cp /var/repo/every/*.deb " + p.Repository())
-		changes, leftOut, err = offline.Resolve(h.Context(), p, h.config)
+		changes, leftOut, err = offline.ResolveOffline(h.Context(), p, h.config)
 	} else {
 		changes, leftOut, err = p.Manager.Resolve(h.Context(), p, h.config, pkgmgr.Selection{Security: w == security, Packages: h.only})
 	}

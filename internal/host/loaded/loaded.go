@@ -33,9 +33,9 @@ type Code struct {
 	own string
 }
 
-// Of returns the code of a unit's processes. command is the unit's command line, which is needed if a process has
+// LoadedCode returns the code of a unit's processes. command is the unit's command line, which is needed if a process has
 // overwritten its own. No file below the directory own counts as replaced.
-func Of(pids []int, command []string, own string) Code {
+func LoadedCode(pids []int, command []string, own string) Code {
 	c := Code{Files: map[string]bool{}, own: own}
 	pids = slices.DeleteFunc(slices.Clone(pids), proc.InContainer) // its files do not come from the host's packages
 	first := firstStart(pids)

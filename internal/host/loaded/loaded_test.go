@@ -31,7 +31,7 @@ func TestOf_DeletedFiles(t *testing.T) {
 		const unpacked = "/opt/db/tmp/libjna.so (deleted)"
 		pid := h.Process(fakehost.Process{Maps: c.maps, Writes: unpacked})
 		h.Files("/usr/lib/libx.so.3", "/srv/libx.so", "/var/lib/db/index", "/usr/lib/gconv-modules.cache", unpacked)
-		got := Of([]int{pid}, nil, "/opt/trees")
+		got := LoadedCode([]int{pid}, nil, "/opt/trees")
 		fakehost.Equal(h, got.Replaced, c.want)
 		fakehost.Equal(h, got.Certain, c.certain)
 	})
@@ -66,6 +66,6 @@ func TestSources(t *testing.T) {
 			names = append(names, filepath.Base(file))
 		}
 		fakehost.Equal(h, strings.Join(names, " "), c.want)
-		fakehost.Equal(h, Of([]int{pid}, nil, "/opt/trees").Replaced != "", c.want != "") // the process began at the boot
+		fakehost.Equal(h, LoadedCode([]int{pid}, nil, "/opt/trees").Replaced != "", c.want != "") // the process began at the boot
 	})
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Resolve is like Manager.Resolve for the debs in Repository. The host's own sources are not used.
-func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config) (changes []model.PackageChange, leftOut []string, err error) {
+// ResolveOffline is like Manager.Resolve for the debs in Repository. The host's own sources are not used.
+func ResolveOffline(ctx context.Context, p pkgmgr.Patch, c system.Config) (changes []model.PackageChange, leftOut []string, err error) {
 	if p.Manager != (apt.Manager{}) {
 		return nil, nil, errors.New("the host uses dnf, and cannot install debs")
 	}

@@ -35,7 +35,7 @@ func (l Local) effects(ctx context.Context, f host.Frozen) (map[string]host.Effe
 	stops := scriptStops(f.Packages, f.Stops)
 	users := l.codeUsers(services, f.Needs)
 	all := map[string]host.Effect{}
-	for _, u := range update.Group(f.Packages, f.Sources) {
+	for _, u := range update.GroupUpdates(f.Packages, f.Sources) {
 		patch := footprint{files: map[string]bool{}}
 		for _, one := range u.Binaries {
 			maps.Copy(patch.files, files[one.Name])
@@ -63,7 +63,7 @@ func (l Local) codeUsers(services []running, n host.Needs) codeUsers {
 		processes := l.otherProcesses(services)
 		users.others = slices.Sorted(maps.Keys(processes))
 		for _, name := range slices.Concat(n.Others.Restart, n.Others.Reboot) {
-			code := loaded.Of(processes[name], nil, records.TreesDir)
+			code := loaded.LoadedCode(processes[name], nil, records.TreesDir)
 			for _, file := range packagedUnitFiles(name) {
 				code.Add(file)
 			}

@@ -86,7 +86,7 @@ func (f footprint) touches(u unit.State) bool {
 
 // codeOf returns the code of a unit's processes, plus its program and its unit files.
 func codeOf(u unit.State) loaded.Code {
-	c := loaded.Of(u.Processes, u.Args, records.TreesDir)
+	c := loaded.LoadedCode(u.Processes, u.Args, records.TreesDir)
 	for _, file := range append([]string{u.Program, u.File}, u.DropIns...) {
 		c.Add(file)
 	}

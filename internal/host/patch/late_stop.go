@@ -85,7 +85,7 @@ func (r running) whyEarly(prints map[string]footprint) string {
 func (r running) withUpstream() []unit.State { return append([]unit.State{r.unit}, r.upstream...) }
 
 // ownPackages returns the packages that are more to a unit than a library or an interpreter.
-func ownPackages(u unit.State, recipe string, prints map[string]footprint) []string {
+func ownPackages(u unit.State, recipeName string, prints map[string]footprint) []string {
 	own, _ := ownCode(u)
 	programs := programsOf(u)
 	for _, program := range programs {
@@ -96,7 +96,7 @@ func ownPackages(u unit.State, recipe string, prints map[string]footprint) []str
 		f := prints[name]
 		extends := slices.ContainsFunc(programs, func(program string) bool { return system.Extends(f.files, program) })
 		addsTo := slices.ContainsFunc(dirs, func(dir string) bool { return f.files[dir] })
-		return !f.replaces(own) && !extends && !addsTo && !recipes.Owns(recipe, name)
+		return !f.replaces(own) && !extends && !addsTo && !recipes.Owns(recipeName, name)
 	})
 }
 

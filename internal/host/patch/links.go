@@ -116,12 +116,12 @@ func (l Local) presentLinks(ctx context.Context, prints map[string]footprint) (m
 
 // withParts takes the other parts of a recipe's service for its own, unless its program was updated. PostgreSQL under Patroni
 // is then suspected before the libraries.
-func withParts(link host.Link, recipe string, packages []string) host.Link {
+func withParts(link host.Link, recipeName string, packages []string) host.Link {
 	if len(link.Own) > 0 {
 		return link
 	}
 	for _, name := range packages {
-		if recipes.Owns(recipe, name) {
+		if recipes.Owns(recipeName, name) {
 			link.Own = append(link.Own, name)
 		}
 	}

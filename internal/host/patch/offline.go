@@ -58,7 +58,7 @@ func AddHostKeys(root string, keys []string) error {
 
 // HostKeys returns the keys that are trusted after applying the stored and the offered key lists to the
 // pinned keys. changed reports whether the stored lists need an update.
-func (l Local) HostKeys(offered []model.KeyList) (p keylist.Pinned, changed bool, err error) {
+func (l Local) HostKeys(offered []model.KeyList) (p keylist.PinnedKeys, changed bool, err error) {
 	root := l.Root
 	if !disk.Exists(root + HostKeysFile) {
 		return p, false, host.Refused("the host trusts no key for a package of debs: %s", pinHostKeys)
@@ -76,7 +76,7 @@ func (l Local) HostKeys(offered []model.KeyList) (p keylist.Pinned, changed bool
 	if err != nil {
 		return p, false, err
 	}
-	p, err = keylist.Pin(trust.Keys(), true, slices.Concat(stored, offered))
+	p, err = keylist.PinKeys(trust.Keys(), true, slices.Concat(stored, offered))
 	return p, !slices.Equal(p.Lists, stored), err
 }
 
@@ -98,7 +98,7 @@ func (l Local) FollowHostKeys(ctx context.Context, lists []model.KeyList) error 
 	return err
 }
 
-func (l Local) followHostKeys(lists []model.KeyList) (keylist.Pinned, error) {
+func (l Local) followHostKeys(lists []model.KeyList) (keylist.PinnedKeys, error) {
 	p, changed, err := l.HostKeys(lists)
 	if err == nil && changed {
 		err = disk.WriteJSON(l.Root+hostListsFile, p.Lists)
@@ -126,7 +126,7 @@ func (l Local) FreezeOffer(ctx context.Context, run string, keep []string, o dep
 		if err := disk.WriteJSON(proofFile(p), o.Proof); err != nil {
 			return nil, nil, err
 		}
-		return offline.Resolve(ctx, p, c)
+		return offline.ResolveOffline(ctx, p, c)
 	})
 }
 

@@ -82,7 +82,7 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 	booted := kernel.BootTime()
 	processes := l.otherProcesses(services)
 	for _, name := range slices.Sorted(maps.Keys(processes)) {
-		code := loaded.Of(processes[name], nil, records.TreesDir)
+		code := loaded.LoadedCode(processes[name], nil, records.TreesDir)
 		unitFiles := packagedUnitFiles(name)
 		changed := func(file string) bool { return loaded.ChangedSince(file, booted) }
 		for _, file := range unitFiles {

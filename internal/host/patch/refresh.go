@@ -82,7 +82,7 @@ func learnFixes(ctx context.Context, c system.Config) (learnt bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, RefreshLimit)
 	defer cancel()
 	_, updates, _ := pendingUpdates(ctx, installer.Manager(c), c) // Status reports the error
-	if !cve.Due(updates.Packages) {
+	if !cve.CVEsDue(updates.Packages) {
 		return false, nil
 	}
 	p := pkgmgr.Patch{Dir: system.PatchDir + "/changelogs", Manager: installer.Manager(c)}

@@ -97,7 +97,7 @@ func packagesOf(ctx context.Context, files map[string]string) map[string]string 
 		return names
 	}
 	distinct := slices.Compact(slices.Sorted(maps.Values(files)))
-	owners, _ := distro.System{}.Owners(ctx, distinct) // on an error, the base names are used
+	owners, _ := distro.Distro{}.Owners(ctx, distinct) // on an error, the base names are used
 	for key, file := range files {
 		names[key] = filepath.Base(file)
 		for name, owned := range owners {

@@ -21,9 +21,9 @@ func TakeOver(ctx context.Context, root string) (notes []string, err error) {
 		return nil, err
 	}
 	if installer.Manager(c) == (dnf.Manager{}) {
-		return append([]string{"taken over: dnf-automatic" + rest}, dnf.TakeOverNotes(l.Root)...), takeover.Dnf(ctx, l.Root)
+		return append([]string{"taken over: dnf-automatic" + rest}, dnf.TakeOverNotes(l.Root)...), takeover.TakeOverDnf(ctx, l.Root)
 	}
-	if err := takeover.Apt(l.Root); err != nil {
+	if err := takeover.TakeOverApt(l.Root); err != nil {
 		return nil, err
 	}
 	notes = []string{"taken over: unattended-upgrades" + rest}
@@ -34,11 +34,11 @@ func TakeOver(ctx context.Context, root string) (notes []string, err error) {
 		more, err := apt.TakeOverNotes(ctx, c)
 		return append(notes, more...), err
 	}
-	if err := takeover.End(ctx, ""); err != nil {
+	if err := takeover.EndTakeover(ctx, ""); err != nil {
 		return nil, err
 	}
 	return nil, host.Refused("the host is enabled, but not taken over: /etc/apt/apt.conf, or a file that sorts after %s, "+
-		"turns unattended-upgrades on again: remove that setting, and repeat this command", takeover.AptFile)
+		"turns unattended-upgrades on again: remove that setting, and repeat this command", takeover.TakeoverAptFile)
 }
 
 // HandBack undoes TakeOver, and opens the withheld versions to other updaters. It returns notes for the operator.
@@ -49,8 +49,8 @@ func HandBack(ctx context.Context, root string) (notes []string, err error) {
 			return nil, err
 		}
 	}
-	taken := !takeover.Since(root).IsZero()
-	if err := takeover.End(ctx, root); err != nil || !taken {
+	taken := !takeover.TakenOverSince(root).IsZero()
+	if err := takeover.EndTakeover(ctx, root); err != nil || !taken {
 		return nil, err
 	}
 	return []string{"the host's own automatic updates follow their settings again: " +

@@ -22,15 +22,15 @@ func TestTakeOver(t *testing.T) {
 		"dnf":        {files: []string{"/usr/bin/dnf", "/etc/systemd/system/timers.target.wants/dnf-automatic-install.timer"}},
 	}, func(h *fakehost.Host, c testCase) {
 		h.Files(append(c.files, system.ConfigFile, "-/run/systemd/system")...)
-		h.Answer("apt-config", `if [ -e /etc/apt/apt.conf ] || [ ! -e `+takeover.AptFile+` ]; then echo "EVERY='1'"; fi`)
+		h.Answer("apt-config", `if [ -e /etc/apt/apt.conf ] || [ ! -e `+takeover.TakeoverAptFile+` ]; then echo "EVERY='1'"; fi`)
 		announced := func() string { return strings.Join(otherUpdaters(h.Context(), installer.Manager(system.Config{})), "") }
 		_, err := TakeOver(h.Context(), "")
 		h.Fails(err, c.refusal)
 		fakehost.Equal(h, announced() == "", err == nil)
-		fakehost.Equal(h, takeover.Since("").IsZero(), err != nil)
+		fakehost.Equal(h, takeover.TakenOverSince("").IsZero(), err != nil)
 		_, err = HandBack(h.Context(), "")
 		h.Check(err)
-		h.Says(announced(), takeover.Command)
+		h.Says(announced(), takeover.TakeoverCommand)
 		fakehost.Equal(h, disk.Exists("/etc/systemd/system/dnf-automatic.service.d"), false)
 	})
 }

@@ -24,7 +24,7 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 	installed, updates, err := pendingUpdates(ctx, installer.Manager(c), c)
 	s.Installed = installed
 	s.Packages = updates.Packages
-	s.Fixes = cve.Known(s.Packages)
+	s.Fixes = cve.KnownCVEs(s.Packages)
 	if at := pkgmgr.ListsRefreshed(installer.Manager(c)); !at.IsZero() {
 		s.Refreshed = at.Format(time.RFC3339)
 	}

@@ -24,7 +24,7 @@ func (l Local) Withhold(ctx context.Context, run string, list []model.PackageVer
 		return host.Refused("a host withholds at most %d versions", most)
 	}
 	for _, one := range list {
-		if err := withheld.Check(one); err != nil {
+		if err := withheld.CheckWithheld(one); err != nil {
 			return err
 		}
 	}

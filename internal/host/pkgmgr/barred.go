@@ -34,11 +34,11 @@ func BarsOf(list []model.PackageVersion, builds update.Builds) (bars []Bar) {
 		for _, name := range installed {
 			changes = append(changes, model.PackageChange{Name: name, To: entry.Version})
 		}
-		names := update.Withheld(changes, []model.PackageVersion{entry}, sources)
+		names := update.WithheldNames(changes, []model.PackageVersion{entry}, sources)
 		bar := Bar{Packages: names, Versions: versionPattern(entry.Version)}
 		unbuilt := model.PackageVersion{Version: update.WithoutRebuild(entry.Version)} // builds has the source's version
 		for _, name := range names {
-			if withheld.Covers(unbuilt, builds[name].Version) {
+			if withheld.VersionCovers(unbuilt, builds[name].Version) {
 				bar.Present = append(bar.Present, name)
 			}
 		}

@@ -65,7 +65,7 @@ func (p Patch) WithFate(ctx context.Context, wanted Fate, changes []model.Packag
 		return nil, err
 	}
 	fate := func(one model.PackageChange) Fate { return now.fate(then, one, p.Manager.Compare) }
-	for _, u := range update.Group(changes, sources) {
+	for _, u := range update.GroupUpdates(changes, sources) {
 		// A later version may have other binaries, as each kernel has.
 		superseded := slices.ContainsFunc(u.Binaries, func(one model.PackageChange) bool { return fate(one) == Superseded })
 		for _, one := range u.Binaries {

@@ -53,7 +53,7 @@ type Manager interface {
 	// ListsDate returns a time at which the lists were current, whoever has fetched them, or the zero time.
 	ListsDate() time.Time
 	// ReadFixes reads the CVE ids of changes; see Patch.ReadFixes. It may reuse known, and leaves out the changes that it has not tried.
-	ReadFixes(ctx context.Context, p Patch, changes []model.PackageChange, known cve.Readings, fetch bool) (cve.Readings, error)
+	ReadFixes(ctx context.Context, p Patch, changes []model.PackageChange, known cve.CVEReadings, fetch bool) (cve.CVEReadings, error)
 	// Mentions is Mentions for packages that are installed.
 	Mentions(ctx context.Context, id string, packages Versions) ([]system.Mention, error)
 	// Script returns the shell lines that install changes.

@@ -30,13 +30,13 @@ func (p Patch) ReadFixes(ctx context.Context, changes []model.PackageChange, fet
 	if len(changes) == 0 {
 		return nil, nil
 	}
-	known := cve.Remembered()
+	known := cve.RememberedCVEs()
 	read, err := p.Manager.ReadFixes(ctx, p, changes, known, fetch)
 	if err != nil && ctx.Err() != nil {
 		return known.Fixes(changes), nil
 	}
 	if err != nil {
-		read = cve.Readings{cve.FailedReading(changes, err)}
+		read = cve.CVEReadings{cve.FailedCVEReading(changes, err)}
 	}
 	return read.Fixes(changes), known.Replace(changes, read)
 }

@@ -25,7 +25,7 @@ func (s Selection) Among(ctx context.Context, m Manager, names []string) []strin
 	sources := m.Builds(ctx).Sources()
 	var selected []string
 	for _, binary := range names {
-		if slices.ContainsFunc(s.Packages, func(name string) bool { return update.Means(name, binary, sources) }) {
+		if slices.ContainsFunc(s.Packages, func(name string) bool { return update.NameMeans(name, binary, sources) }) {
 			selected = append(selected, binary)
 		}
 	}

@@ -30,7 +30,7 @@ func textMember(name string, text []byte) member {
 	return member{Header: h, text: text}
 }
 
-func fileMember(f File, info fs.FileInfo) (member, error) {
+func fileMember(f PackageFile, info fs.FileInfo) (member, error) {
 	link, _ := os.Readlink(f.Place) // it is used only for a link
 	h, err := tar.FileInfoHeader(info, link)
 	if err != nil {
@@ -43,7 +43,7 @@ func fileMember(f File, info fs.FileInfo) (member, error) {
 
 // Build writes a deb of the installed package that only its owner can read. Call Verify first. next is the deb of the
 // package's update.
-func (e Entry) Build(ctx context.Context, file, next string) error {
+func (e Paragraph) Build(ctx context.Context, file, next string) error {
 	s, err := readSuccessor(ctx, next, e.Conffiles())
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (e Entry) Build(ctx context.Context, file, next string) error {
 //
 // An edited configuration file must stay out: dpkg would take it for the default, and reset it in the next update. The
 // update's default takes its place, so that dpkg goes on tracking the edit, or the deletion.
-func (e Entry) data(next successor) (all []member, listed []byte, err error) {
+func (e Paragraph) data(next successor) (all []member, listed []byte, err error) {
 	files, err := e.Files()
 	if err != nil {
 		return nil, nil, err
@@ -99,7 +99,7 @@ func (e Entry) data(next successor) (all []member, listed []byte, err error) {
 		if isConf {
 			listed = append(listed, f.Path+"\n"...)
 		}
-		if isConf && Sum(f.Place) != conf.Default {
+		if isConf && MD5Sum(f.Place) != conf.Default {
 			all = append(all, textMember(f.Path, next.defaults[f.Path]))
 			continue
 		}
@@ -123,7 +123,7 @@ func (e Entry) data(next successor) (all []member, listed []byte, err error) {
 	return all, listed, nil
 }
 
-func (e Entry) control(conffiles []byte) ([]member, error) {
+func (e Paragraph) control(conffiles []byte) ([]member, error) {
 	fields := slices.DeleteFunc(slices.Clone(e.fields), func(field string) bool {
 		name, _, _ := strings.Cut(field, ":")
 		return slices.Contains([]string{"Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited"}, name)
@@ -142,7 +142,7 @@ func (e Entry) control(conffiles []byte) ([]member, error) {
 		if err != nil {
 			return nil, err
 		}
-		m, err := fileMember(File{"/" + name, file}, info)
+		m, err := fileMember(PackageFile{"/" + name, file}, info)
 		if err != nil {
 			return nil, err
 		}

@@ -15,17 +15,17 @@ import (
 	"github.com/theseusd/theseus/internal/os/deb"
 )
 
-// Entry is one paragraph of dpkg's database or of apt's index.
-type Entry struct {
+// Paragraph is one paragraph of dpkg's database or of apt's index.
+type Paragraph struct {
 	deb.Package
 	fields []string // each with its name and its continuation lines
 }
 
-// Parse returns paragraphs by the names that apt uses on a host whose architecture is native.
-func Parse(text, native string) map[string]Entry {
-	all := map[string]Entry{}
+// ParseParagraphs returns paragraphs by the names that apt uses on a host whose architecture is native.
+func ParseParagraphs(text, native string) map[string]Paragraph {
+	all := map[string]Paragraph{}
 	for paragraph := range strings.SplitSeq(text, "\n\n") {
-		var e Entry
+		var e Paragraph
 		for line := range strings.Lines(strings.TrimSpace(paragraph) + "\n") {
 			if line[0] == ' ' || line[0] == '\t' {
 				e.fields[len(e.fields)-1] += line
@@ -44,7 +44,7 @@ func Parse(text, native string) map[string]Entry {
 }
 
 // Field returns the value of a field, or "".
-func (e Entry) Field(name string) string {
+func (e Paragraph) Field(name string) string {
 	for _, field := range e.fields {
 		if key, value, _ := strings.Cut(field, ":"); key == name {
 			return strings.TrimSpace(value)
@@ -54,15 +54,15 @@ func (e Entry) Field(name string) string {
 }
 
 // Is reports whether one of the words is in the package's status, such as "hold ok installed".
-func (e Entry) Is(words ...string) bool {
+func (e Paragraph) Is(words ...string) bool {
 	return slices.ContainsFunc(strings.Fields(e.Field("Status")), func(word string) bool { return slices.Contains(words, word) })
 }
 
 // Present reports whether the package is installed, at least in part.
-func (e Entry) Present() bool { return e.Name != "" && !e.Is("config-files", "not-installed") }
+func (e Paragraph) Present() bool { return e.Name != "" && !e.Is("config-files", "not-installed") }
 
 // Info returns the path of a control file, such as "postrm", in dpkg's database.
-func (e Entry) Info(name string) string {
+func (e Paragraph) Info(name string) string {
 	if e.MultiArch == "same" {
 		return "/var/lib/dpkg/info/" + e.Name + ":" + e.Arch + "." + name
 	}
@@ -76,7 +76,7 @@ type Conffile struct {
 }
 
 // Conffiles returns the configuration files by path.
-func (e Entry) Conffiles() map[string]Conffile {
+func (e Paragraph) Conffiles() map[string]Conffile {
 	all := map[string]Conffile{}
 	for line := range strings.Lines(e.Field("Conffiles")) {
 		line = strings.TrimSpace(line)
@@ -88,18 +88,18 @@ func (e Entry) Conffiles() map[string]Conffile {
 	return all
 }
 
-// File is a path of a package. Place differs from Path if a diversion has moved it.
-type File struct{ Path, Place string }
+// PackageFile is a path of a package. Place differs from Path if a diversion has moved it.
+type PackageFile struct{ Path, Place string }
 
 // Files returns the paths of an installed package in the order of its deb.
-func (e Entry) Files() (all []File, err error) {
+func (e Paragraph) Files() (all []PackageFile, err error) {
 	diversions, err := readLines("/var/lib/dpkg/diversions")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	paths, err := readLines(e.Info("list"))
 	for _, path := range paths {
-		f := File{path, path}
+		f := PackageFile{path, path}
 		for d := range slices.Chunk(diversions, 3) { // from, to, and the package that is exempt
 			if len(d) == 3 && d[0] == path && d[2] != e.Name {
 				f.Place = d[1]
@@ -116,7 +116,7 @@ func readLines(file string) ([]string, error) {
 }
 
 // sums returns the MD5 sums of the package's files by path, without the configuration files.
-func (e Entry) sums() (map[string]string, error) {
+func (e Paragraph) sums() (map[string]string, error) {
 	lines, err := readLines(e.Info("md5sums"))
 	all := map[string]string{}
 	for _, line := range lines {
@@ -129,8 +129,8 @@ func (e Entry) sums() (map[string]string, error) {
 	return all, err
 }
 
-// Sum returns the MD5 sum of a regular file, or "" for any other and for one that cannot be read.
-func Sum(file string) string {
+// MD5Sum returns the MD5 sum of a regular file, or "" for any other and for one that cannot be read.
+func MD5Sum(file string) string {
 	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
@@ -152,14 +152,14 @@ func sumOf(r io.Reader) string {
 
 // Verify does the check of `dpkg --verify`, but accepts edited configuration files and missing files, as path-exclude
 // leaves them. Any other changed file may be damaged, or hold data that an undo must not rewind.
-func (e Entry) Verify() error {
+func (e Paragraph) Verify() error {
 	sums, err := e.sums()
 	if err != nil {
 		return err
 	}
 	files, err := e.Files()
 	for _, f := range files {
-		if _, err := os.Lstat(f.Place); sums[f.Path] != "" && !errors.Is(err, fs.ErrNotExist) && Sum(f.Place) != sums[f.Path] {
+		if _, err := os.Lstat(f.Place); sums[f.Path] != "" && !errors.Is(err, fs.ErrNotExist) && MD5Sum(f.Place) != sums[f.Path] {
 			return fmt.Errorf("%s was changed since its installation", f.Place)
 		}
 	}

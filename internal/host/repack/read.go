@@ -40,7 +40,7 @@ func walk(ctx context.Context, file string, visit func(path string, h *tar.Heade
 
 // CameFrom reports whether a deb is intact, and has the files of the installed package. A local build may have the
 // version of the archive's.
-func (e Entry) CameFrom(ctx context.Context, file string) bool {
+func (e Paragraph) CameFrom(ctx context.Context, file string) bool {
 	unseen, err := e.sums()
 	if err != nil {
 		return false

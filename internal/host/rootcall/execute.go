@@ -25,7 +25,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	whole.RelieveDisk()
 	for _, name := range q.Services {
 		// The request may need the space. A backup that stays is tried again by the next one, and listed as partial.
-		_ = backups.Sweep(ctx, local.Service(name))
+		_ = backups.SweepBackups(ctx, local.Service(name))
 	}
 	offer := deploy.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: open}
 	switch q.Operation {
@@ -89,7 +89,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Excerpt, err = instance.Log(ctx, local, q.Services[0])
 	case OpRun:
 		if q.Command == manifest.Backup {
-			a.Result, err = backups.Make(ctx, local, q.Services[0], q.Image, model.BackupForUpgrade)
+			a.Result, err = backups.MakeBackup(ctx, local, q.Services[0], q.Image, model.BackupForUpgrade)
 		} else {
 			a.Result, err = instance.Run(ctx, local, q.Services[0], q.Image, q.Command)
 		}
@@ -100,7 +100,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		case host.StepCheck:
 			a.Result, err = attempt.Check(ctx, local, q.Services[0], q.Image, q.Outage.Migration)
 		case host.StepBackUp:
-			a.Result, err = backups.Make(ctx, local, q.Services[0], q.Image, q.Outage.Reason)
+			a.Result, err = backups.MakeBackup(ctx, local, q.Services[0], q.Image, q.Outage.Reason)
 		default:
 			a.Result, err = deploy.OutageStep(ctx, local, q.Services[0], q.Image, q.Outage)
 		}
@@ -111,7 +111,7 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	case OpPrune:
 		err = deploy.Prune(ctx, local, q.Services[0], q.Keep)
 	case OpDeleteBackups:
-		err = backups.Delete(ctx, local.Service(q.Services[0]), q.Backups)
+		err = backups.DeleteBackup(ctx, local.Service(q.Services[0]), q.Backups)
 	case OpStop:
 		a.Result, err = deploy.Stop(ctx, local, q.Services[0])
 	case OpStart:

@@ -65,7 +65,7 @@ const readsNoFixes = "the root helper is older than theseusd, and reads no CVE i
 func (a Response) frozen(undo bool) host.Frozen {
 	f := a.Frozen
 	if !f.FixesRead && !undo {
-		f.Fixes = cve.Unknown(f.Packages, readsNoFixes)
+		f.Fixes = cve.UnknownCVEs(f.Packages, readsNoFixes)
 	}
 	return f
 }

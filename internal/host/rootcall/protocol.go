@@ -144,8 +144,8 @@ type Request struct {
 	Round    host.Round             `json:"round,omitzero"`
 	Shielded []string               `json:"shielded,omitempty"` // services
 
-	Checks clientcheck.Selection `json:"checks,omitzero"`
-	Note   []byte                `json:"note,omitempty"`
+	Checks clientcheck.CheckSelection `json:"checks,omitzero"`
+	Note   []byte                     `json:"note,omitempty"`
 
 	Attempt host.AttemptOrder `json:"attempt,omitzero"`
 	Outage  host.OutageOrder  `json:"outage,omitzero"`
@@ -166,8 +166,8 @@ type Response struct {
 	Probe      host.Probe       `json:"probe,omitzero"`
 	Result     host.Result      `json:"result,omitzero"`
 
-	Clients clientcheck.Report `json:"clients,omitzero"`
-	Attempt host.AttemptState  `json:"attempt,omitzero"`
+	Clients clientcheck.CheckReport `json:"clients,omitzero"`
+	Attempt host.AttemptState       `json:"attempt,omitzero"`
 
 	Status    model.HostStatus    `json:"status,omitzero"`
 	Findings  []model.Finding     `json:"findings,omitempty"`

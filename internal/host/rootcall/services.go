@@ -91,11 +91,11 @@ func (c Client) Probe(ctx context.Context, service string) (host.Probe, error) {
 	return a.Probe, err
 }
 
-func (c Client) TryClients(ctx context.Context, service string, checks clientcheck.Selection) (clientcheck.Report, error) {
+func (c Client) TryClients(ctx context.Context, service string, checks clientcheck.CheckSelection) (clientcheck.CheckReport, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpClients, Checks: checks})
 	if a.Error != "" && a.Level < clientsLevel {
 		const why = "the root helper is older than theseusd: install the deb or rpm of the cluster's version"
-		return clientcheck.Report{Unknown: why, Unsupported: true}, nil
+		return clientcheck.CheckReport{Unknown: why, Unsupported: true}, nil
 	}
 	return a.Clients, err
 }

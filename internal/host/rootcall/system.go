@@ -74,7 +74,7 @@ func (c Client) status(ctx context.Context) (model.HostStatus, error) {
 		s.Warnings = append(s.Warnings, partialHelper+": "+host.UpdateHelper)
 	}
 	if err == nil && a.Level < runsLevel {
-		s.Fixes = cve.Unknown(s.Packages, readsNoFixes)
+		s.Fixes = cve.UnknownCVEs(s.Packages, readsNoFixes)
 		if s.Enabled {
 			s.RefreshError = "the root helper is too old for a daily refresh: " + host.UpdateHelper
 		}

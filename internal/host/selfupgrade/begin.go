@@ -126,7 +126,7 @@ func (h Helper) checkLater(version string) error {
 	switch {
 	case installed == "":
 		return host.Refused("the root helper has no version, so no package is known to be later")
-	case !buildstamp.Older(installed, version) && !again:
+	case !buildstamp.OlderTheseus(installed, version) && !again:
 		return host.Refused("the package has version %s, which is not later than the root helper's %s", version, installed)
 	}
 	return nil

@@ -51,7 +51,7 @@ func (h Helper) planPrograms(ctx context.Context, plan *Plan) error {
 		if err != nil {
 			return err
 		}
-		if !buildstamp.Older(version, plan.Version) {
+		if !buildstamp.OlderTheseus(version, plan.Version) {
 			continue
 		}
 		manager, err := owner(ctx, path)

@@ -55,12 +55,12 @@ func VersionOf(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	var found buildstamp.Finder
+	var found buildstamp.StampFinder
 	if _, err := io.Copy(&found, f); err != nil {
 		return "", err
 	}
 	stamps := found.Stamps()
-	if len(stamps) != 1 || stamps[0].Version == buildstamp.None {
+	if len(stamps) != 1 || stamps[0].Version == buildstamp.NoVersion {
 		return "", nil
 	}
 	return stamps[0].Version, nil

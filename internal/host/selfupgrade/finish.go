@@ -77,7 +77,7 @@ func awaitLocks(ctx context.Context, plan Plan, log *slog.Logger) error {
 
 func (h Helper) install(ctx context.Context, plan Plan, log *slog.Logger) error {
 	// An unreadable helper is replaced.
-	if installed, _ := VersionOf(h.helperFile()); buildstamp.Older(plan.Version, installed) {
+	if installed, _ := VersionOf(h.helperFile()); buildstamp.OlderTheseus(plan.Version, installed) {
 		log.Info("a later version was installed meanwhile", "version", installed)
 		return nil
 	}

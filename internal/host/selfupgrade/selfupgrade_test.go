@@ -68,7 +68,7 @@ func put(path, text string) {
 }
 
 func script(program, version, body string) string {
-	return "#!/bin/sh\n# " + buildstamp.Text(program, version) + "\n" + body + "\n"
+	return "#!/bin/sh\n# " + buildstamp.StampText(program, version) + "\n" + body + "\n"
 }
 
 // fixture is a host with version 1.5.0 from `theseus setup`, and a package that a test may change.
@@ -188,7 +188,7 @@ func TestBegin_Refusals(t *testing.T) {
 
 func TestBegin_KeepsKeyLists(t *testing.T) {
 	f := newFixture(t)
-	text := must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "new", Key: newKey(t).Public()}},
+	text := must(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "new", Key: newKey(t).Public()}},
 		Revoked: []model.TrustedKey{{Name: "old", Key: f.key.Public()}}}.Text())
 	revocation := model.KeyList{List: text, Signatures: string(f.key.SignDocument([]byte(text), ""))}
 	_, proof := f.build(f.version)

@@ -15,11 +15,11 @@ import (
 	"github.com/theseusd/theseus/internal/service/tree"
 )
 
-// Command takes a host over.
-const Command = "sudo theseus host enable --take-over"
+// TakeoverCommand takes a host over.
+const TakeoverCommand = "sudo theseus host enable --take-over"
 
-// AptFile sorts after the numbered files. deploy/package/before-removal knows its name, and that of the drop-ins.
-const AptFile = "/etc/apt/apt.conf.d/zz-theseus-take-over"
+// TakeoverAptFile sorts after the numbered files. deploy/package/before-removal knows its name, and that of the drop-ins.
+const TakeoverAptFile = "/etc/apt/apt.conf.d/zz-theseus-take-over"
 
 const origin = "Written by `theseus host enable --take-over`, and removed by `theseus host disable`.\n"
 
@@ -36,18 +36,18 @@ const dnfCondition = "# " + origin + "[Unit]\nConditionPathExists=!" + system.Co
 
 var dnfUnits = []string{"dnf-automatic", "dnf-automatic-install", "dnf5-automatic"}
 
-// DropIn returns the file that keeps a service of dnf-automatic from running.
-func DropIn(service string) string {
+// TakeoverDropIn returns the file that keeps a service of dnf-automatic from running.
+func TakeoverDropIn(service string) string {
 	return "/etc/systemd/system/" + service + ".service.d/theseus-take-over.conf"
 }
 
-// Apt turns unattended-upgrades off below root, also if it is installed only later.
-func Apt(root string) error { return write(root+AptFile, aptSettings) }
+// TakeOverApt turns unattended-upgrades off below root, also if it is installed only later.
+func TakeOverApt(root string) error { return write(root+TakeoverAptFile, aptSettings) }
 
-// Dnf does the same for dnf-automatic.
-func Dnf(ctx context.Context, root string) error {
+// TakeOverDnf does the same for dnf-automatic.
+func TakeOverDnf(ctx context.Context, root string) error {
 	for _, name := range dnfUnits {
-		if err := write(root+DropIn(name), dnfCondition); err != nil {
+		if err := write(root+TakeoverDropIn(name), dnfCondition); err != nil {
 			return err
 		}
 	}
@@ -68,9 +68,9 @@ func reload(ctx context.Context, root string) error {
 	return unit.Reload(ctx)
 }
 
-// Since returns when the host below root was last taken over, or the zero time. It needs no privileges.
-func Since(root string) time.Time {
-	for _, file := range []string{AptFile, DropIn(dnfUnits[0])} {
+// TakenOverSince returns when the host below root was last taken over, or the zero time. It needs no privileges.
+func TakenOverSince(root string) time.Time {
+	for _, file := range []string{TakeoverAptFile, TakeoverDropIn(dnfUnits[0])} {
 		if info, err := os.Stat(root + file); err == nil {
 			return info.ModTime()
 		}
@@ -78,14 +78,14 @@ func Since(root string) time.Time {
 	return time.Time{}
 }
 
-// End undoes Apt and Dnf.
-func End(ctx context.Context, root string) error {
-	if err := durable.Remove(root + AptFile); err != nil {
+// EndTakeover undoes TakeOverApt and TakeOverDnf.
+func EndTakeover(ctx context.Context, root string) error {
+	if err := durable.Remove(root + TakeoverAptFile); err != nil {
 		return err
 	}
 	changed := false
 	for _, name := range dnfUnits {
-		file := root + DropIn(name)
+		file := root + TakeoverDropIn(name)
 		if !disk.Exists(file) {
 			continue
 		}

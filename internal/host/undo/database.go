@@ -23,7 +23,7 @@ type database interface {
 	// source returns the name of the source package.
 	source(name string) string
 	// files returns the paths of a package. One that was never unpacked has none.
-	files(name string) []repack.File
+	files(name string) []repack.PackageFile
 	// wantedBy reports whether one of some packages depends on a package, or recommends it.
 	wantedBy(packages []string, name string) bool
 	// tie makes the packages of k stay that cannot go back without one that stays.
@@ -68,7 +68,7 @@ func (all entries) whyHeld(one keptPackage) string {
 	return ""
 }
 
-func (all entries) files(name string) []repack.File {
+func (all entries) files(name string) []repack.PackageFile {
 	files, _ := all[name].Files() // a package without a list was never unpacked
 	return files
 }

@@ -33,7 +33,7 @@ func modeOf(file string) string {
 	return mode
 }
 
-func modesOf(e repack.Entry) (map[string]string, error) {
+func modesOf(e repack.Paragraph) (map[string]string, error) {
 	files, err := e.Files()
 	modes, conffiles := map[string]string{}, e.Conffiles()
 	for _, f := range files {
@@ -107,7 +107,7 @@ func (k Kept) configLines(now entries) (before, after string) {
 		for _, file := range one.Conffiles {
 			source := one.Dir.file(keptConfig + file)
 			if c, has := current[file]; has && !c.Retired {
-				if sum := repack.Sum(file); disk.Exists(source) && sum != repack.Sum(source) && one.Dir.lastWrote(file) {
+				if sum := repack.MD5Sum(file); disk.Exists(source) && sum != repack.MD5Sum(source) && one.Dir.lastWrote(file) {
 					before += "reset " + pkgmgr.Quoted([]string{file, source, sum}) + "\n"
 				}
 				continue
@@ -116,7 +116,7 @@ func (k Kept) configLines(now entries) (before, after string) {
 				before += "note_absent " + pkgmgr.Quoted([]string{file}) + "\n"
 				continue
 			}
-			renamed = append(renamed, repack.Sum(source))
+			renamed = append(renamed, repack.MD5Sum(source))
 			for _, suffix := range []string{".dpkg-old", ".dpkg-backup", ".dpkg-bak"} { // these have any edit since the checks
 				if disk.ChangedAfter(file+suffix, since) {
 					source = file + suffix
@@ -126,7 +126,7 @@ func (k Kept) configLines(now entries) (before, after string) {
 			after += "refill " + pkgmgr.Quoted([]string{file, source}) + "\n"
 		}
 		for _, file := range slices.Sorted(maps.Keys(current)) {
-			sum := repack.Sum(file)
+			sum := repack.MD5Sum(file)
 			if !slices.Contains(known, file) && disk.ChangedAfter(file, since) && (sum == current[file].Default || slices.Contains(renamed, sum)) {
 				before += "drop " + pkgmgr.Quoted([]string{file, sum}) + "\n"
 			}
@@ -151,7 +151,7 @@ func (k Kept) ConfigNote() string {
 	var files []string
 	for _, one := range k.Packages {
 		for _, file := range one.Conffiles {
-			if old := one.Dir.file(keptConfig + file); disk.Exists(old) && repack.Sum(old) != repack.Sum(file) {
+			if old := one.Dir.file(keptConfig + file); disk.Exists(old) && repack.MD5Sum(old) != repack.MD5Sum(file) {
 				files = append(files, file)
 			}
 		}
@@ -163,9 +163,9 @@ func (k Kept) ConfigNote() string {
 }
 
 // mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.
-func (one keptPackage) mayPurge(e repack.Entry) bool {
+func (one keptPackage) mayPurge(e repack.Paragraph) bool {
 	for file, c := range e.Conffiles() {
-		if repack.Sum(file) != c.Default {
+		if repack.MD5Sum(file) != c.Default {
 			return false
 		}
 	}

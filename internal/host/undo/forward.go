@@ -62,7 +62,7 @@ func (all entries) prepareForward(ctx context.Context, p pkgmgr.Patch, k Kept) (
 func (one keptPackage) newDeb() string {
 	name, foreign, _ := strings.Cut(one.Name, ":")
 	for _, arch := range []string{cmp.Or(foreign, one.Old.Arch), "*"} {
-		e := repack.Entry{Package: deb.Package{Name: name, Version: one.To, Arch: arch}}
+		e := repack.Paragraph{Package: deb.Package{Name: name, Version: one.To, Arch: arch}}
 		if files, _ := filepath.Glob(KeptDir + "*" + keptDebs + debName(e)); len(files) > 0 { // names have no special characters
 			return files[0]
 		}

@@ -85,7 +85,7 @@ func (w keeper) keep(ctx context.Context, c system.Config, programs []string) er
 	w.cached = w.debsIn(ctx, "/var/cache/apt/archives", w.old)
 	running := runningPrograms(programs)
 	for _, one := range w.going() {
-		var files []repack.File
+		var files []repack.PackageFile
 		if e := w.old[one.Name]; e.Present() {
 			one.Old = e.Package
 			files, _ = e.Files() // secure reports the error
@@ -157,7 +157,7 @@ func (w keeper) debsIn(ctx context.Context, dir string, versions entries) map[st
 }
 
 // debName returns the name under which a way back keeps a deb. apt may have given it another.
-func debName(e repack.Entry) string {
+func debName(e repack.Paragraph) string {
 	return e.Name + "_" + strings.ReplaceAll(e.Version, ":", "%3a") + "_" + e.Arch + ".deb"
 }
 
@@ -196,7 +196,7 @@ func (k Kept) fitInto(dir string, size func(*keptPackage) int64, space func() in
 	}
 }
 
-func number(e repack.Entry, field string) int64 {
+func number(e repack.Paragraph, field string) int64 {
 	n, _ := strconv.ParseInt(e.Field(field), 10, 64) // an invalid size counts as 0, as it does in apt
 	return n
 }

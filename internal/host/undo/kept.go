@@ -158,7 +158,7 @@ func (k Kept) dirs() (all []keptDir) {
 }
 
 // entries holds packages by apt's names.
-type entries map[string]repack.Entry
+type entries map[string]repack.Paragraph
 
 func readEntries(ctx context.Context, program string, args ...string) (entries, error) {
 	native, err := pkgmgr.Run(ctx, "dpkg", "--print-architecture")
@@ -166,7 +166,7 @@ func readEntries(ctx context.Context, program string, args ...string) (entries, 
 		return nil, err
 	}
 	out, err := pkgmgr.Run(ctx, program, args...)
-	return repack.Parse(out, strings.TrimSpace(native)), err
+	return repack.ParseParagraphs(out, strings.TrimSpace(native)), err
 }
 
 func readDatabase(ctx context.Context) (entries, error) {

@@ -91,9 +91,9 @@ func (db rpmDatabase) whyHeld(one keptPackage) string {
 
 func (db rpmDatabase) source(name string) string { return cmp.Or(db.header(name).Source, name) }
 
-func (db rpmDatabase) files(name string) (all []repack.File) {
+func (db rpmDatabase) files(name string) (all []repack.PackageFile) {
 	for _, file := range db.header(name).Files {
-		all = append(all, repack.File{Path: file, Place: file})
+		all = append(all, repack.PackageFile{Path: file, Place: file})
 	}
 	return all
 }

@@ -95,7 +95,7 @@ func (db rpmDatabase) configLines(k Kept) (before, after string) {
 			source := one.Dir.file(keptConfig + file)
 			retired := !disk.Exists(file) && !slices.Contains(db.header(one.Name).Files, file)
 			byPatch := retired || one.Dir.lastWrote(file)
-			if sum := repack.Sum(file); byPatch && repack.Sum(source) != "" && sum != repack.Sum(source) {
+			if sum := repack.MD5Sum(file); byPatch && repack.MD5Sum(source) != "" && sum != repack.MD5Sum(source) {
 				before += "note_untouched " + pkgmgr.Quoted([]string{file, sum}) + "\n"
 			}
 			after += "settle " + pkgmgr.Quoted([]string{file, source}) + "\n"

@@ -24,7 +24,7 @@ var (
 
 // whyUnsafe returns why the undo of a change is not known to be safe, or "". files are those of the installed package.
 // It returns a doubt instead if root may allow the undo.
-func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string]bool) (why, doubt string) {
+func whyUnsafe(one model.PackageChange, files []repack.PackageFile, programs map[string]bool) (why, doubt string) {
 	name := system.BareName(one.Name)
 	if system.IsBooted(name) {
 		return "kernels, microcode and boot loaders stay installed", ""
@@ -32,18 +32,18 @@ func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string
 	if isOneWay(one) {
 		return oneWay, ""
 	}
-	recipe := recipes.OfPackage(name)
-	from, to := recipes.SeriesStep(recipe, one.From, one.To)
+	recipeName := recipes.OfPackage(name)
+	from, to := recipes.SeriesStep(recipeName, one.From, one.To)
 	step := fmt.Sprintf("the step from series %s to %s may change a daemon's data for good", from, to)
-	ofDaemon := func(f repack.File) bool {
+	ofDaemon := func(f repack.PackageFile) bool {
 		return serviceFile.MatchString(f.Path) || programs[f.Place] || programs["/usr"+f.Place]
 	}
 	switch {
-	case recipe != "" && system.IsNew(one):
+	case recipeName != "" && system.IsNew(one):
 		return "a new server may hold data", ""
 	case from == to:
 		return "", ""
-	case recipe != "":
+	case recipeName != "":
 		return step, ""
 	case slices.ContainsFunc(files, ofDaemon):
 		return "", step + "; if it does not, list the package under undo-any-series in host.yaml"
@@ -78,7 +78,7 @@ func (k Kept) markExtensions(c system.Config, now database) {
 		if allowed || servers[now.source(one.Name)] || !isNewRelease(one.PackageChange) || !now.finished(one.Name) {
 			continue
 		}
-		if slices.ContainsFunc(now.files(one.Name), func(f repack.File) bool { return system.IsExtension(f.Path) }) {
+		if slices.ContainsFunc(now.files(one.Name), func(f repack.PackageFile) bool { return system.IsExtension(f.Path) }) {
 			one.Stays = "a database may already use this release of its extension; if none does, list it under undo-any-series in host.yaml"
 		}
 	}

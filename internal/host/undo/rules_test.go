@@ -21,7 +21,7 @@ func TestWhyUnsafe(t *testing.T) {
 		{Name: "linux-image-amd64", From: "6.1.1-1", To: "6.1.2-1"}:             false,
 		{Name: "grub-pc", From: "2.06-1", To: "2.06-2"}:                         false,
 	} {
-		why, doubt := whyUnsafe(one, []repack.File{{Place: "/bin/daemon"}}, map[string]bool{"/usr/bin/daemon": true})
+		why, doubt := whyUnsafe(one, []repack.PackageFile{{Place: "/bin/daemon"}}, map[string]bool{"/usr/bin/daemon": true})
 		if safe != (why+doubt == "") {
 			t.Errorf("%v: %q", one, why+doubt)
 		}

@@ -29,7 +29,7 @@ func withheldVersions(up *model.Upgrade) (names []string) {
 		if row.Step != model.StepFailed || row.Host == nil {
 			continue
 		}
-		for _, one := range withheld.Of(Suspects(*row.Host), Sources(up)) {
+		for _, one := range withheld.WithheldFor(Suspects(*row.Host), Sources(up)) {
 			if slices.Contains(up.Withheld, one) && !slices.Contains(names, one.String()) {
 				names = append(names, one.String())
 			}

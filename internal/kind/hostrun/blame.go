@@ -16,7 +16,7 @@ func PatchID(up *model.Upgrade) string { return cmp.Or(up.Archive.Hosts.Continue
 
 // Purpose returns why a schedule has started a run, or "" if none has.
 func Purpose(up *model.Upgrade) model.PatchPurpose {
-	if !Is(up) || up.Archive.Hosts.Scheduled == nil {
+	if !IsPatch(up) || up.Archive.Hosts.Scheduled == nil {
 		return ""
 	}
 	return up.Archive.Hosts.Scheduled.Purpose
@@ -143,13 +143,13 @@ func failedVersions(up *model.Upgrade, row model.Progress) []model.PackageVersio
 	failed := slices.DeleteFunc(slices.Clone(blame.Packages), func(one model.PackageChange) bool {
 		return !slices.Contains(blame.Failed, one.Name)
 	})
-	return withheld.Of(failed, Sources(up))
+	return withheld.WithheldFor(failed, Sources(up))
 }
 
 // EntriesFor returns the entries with which a run withholds some updates.
 func EntriesFor(up *model.Upgrade, updates []model.PackageChange, sources map[string]string, reason string) (all []model.Withheld) {
-	for _, one := range withheld.Of(updates, sources) {
-		all = append(all, model.Withheld{PackageVersion: one, Reason: withheld.Reason(reason), By: "theseus", At: up.Ended, Run: up.ID})
+	for _, one := range withheld.WithheldFor(updates, sources) {
+		all = append(all, model.Withheld{PackageVersion: one, Reason: withheld.ShortReason(reason), By: "theseus", At: up.Ended, Run: up.ID})
 	}
 	return all
 }
@@ -163,7 +163,7 @@ func BarredAtLevel9(history []model.Upgrade) (all []model.Withheld) {
 		for _, row := range up.Members {
 			var entries []model.Withheld
 			switch {
-			case !Is(&up) || row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before:
+			case !IsPatch(&up) || row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before:
 			case up.Archive.Hosts.Undo:
 				entries = EntriesFor(&up, Withdrawn(row.Host.Packages), nil, "undone by "+up.By)
 			case row.Step == model.StepDone:
@@ -173,7 +173,7 @@ func BarredAtLevel9(history []model.Upgrade) (all []model.Withheld) {
 			}
 			for _, one := range entries {
 				known := slices.ContainsFunc(all, func(w model.Withheld) bool { return w.PackageVersion == one.PackageVersion })
-				if !known && !withheld.Matches(one.PackageVersion, passed, nil) {
+				if !known && !withheld.Withholds(one.PackageVersion, passed, nil) {
 					all = append(all, one)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 
 // ScheduleFlags returns the flags of `theseus host patch` that give a schedule's options.
 func ScheduleFlags(s model.PatchSchedule) string {
-	flags := optiontext.Flags(runoption.Of(cmp.Or(s.Options, &model.PatchOptions{})))
+	flags := optiontext.OptionFlags(runoption.Of(cmp.Or(s.Options, &model.PatchOptions{})))
 	for flag, set := range map[string]bool{
 		"--security": s.Security, "--no-reboot": s.NoReboot, "--restart-others": s.RestartOthers,
 	} {

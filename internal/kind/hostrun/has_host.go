@@ -6,7 +6,7 @@ import "github.com/theseusd/theseus/model"
 func HasHost(runs []*model.Upgrade, id string) *model.Upgrade {
 	for _, up := range runs {
 		row := up.Member(id)
-		if !Is(up) || up.Completed || row == nil {
+		if !IsPatch(up) || up.Completed || row == nil {
 			continue
 		}
 		inBake := row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake

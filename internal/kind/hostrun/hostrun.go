@@ -22,12 +22,12 @@ var Kind = spec.Kind{
 	},
 }
 
-// Is reports whether a run is of this kind. up may be nil.
-func Is(up *model.Upgrade) bool { return up != nil && Kind.Marks(up.Archive) }
+// IsPatch reports whether a run is of this kind. up may be nil.
+func IsPatch(up *model.Upgrade) bool { return up != nil && Kind.Marks(up.Archive) }
 
 // Updates reports whether a run installs newer versions: it is a patch, and not an undo.
 func Updates(up *model.Upgrade) bool {
-	return Is(up) && up.Archive.Hosts.Patch && !up.Archive.Hosts.Undo
+	return IsPatch(up) && up.Archive.Hosts.Patch && !up.Archive.Hosts.Undo
 }
 
 func title(a model.Archive) string { return a.Hosts.Title() }

@@ -22,7 +22,7 @@ func UndoResult(w *model.HostWork) model.UndoResult {
 
 // Undone reports whether a patch has halted, and every host that failed is healthy again after its undo.
 func Undone(up *model.Upgrade) bool {
-	if !Is(up) || !up.Archive.Hosts.Patch {
+	if !IsPatch(up) || !up.Archive.Hosts.Patch {
 		return false
 	}
 	return dispatch.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, func(row model.Progress) bool {

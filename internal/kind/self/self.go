@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kind is an upgrade of theseusd.
-var Kind = spec.Kind{
+// Self is an upgrade of theseusd.
+var Self = spec.Kind{
 	ID:      "upgrade",
 	Traits:  spec.Traits{RestartsMember: true, MovesCluster: true, HasPackage: true, CanRevert: true},
-	Answers: answers{spec.Basic{Title: Title}},
+	Answers: selfAnswers{spec.Basic{Title: UpgradeTitle}},
 	Phrases: spec.Phrases{
 		Check: "the trial run", OwnCheck: "its trial run", Checks: "all trial runs",
 		Rollback:        "every member is reverted to its previous binary, the leader last",
@@ -29,16 +29,16 @@ var Kind = spec.Kind{
 	},
 }
 
-// Title names an upgrade, without an article.
-func Title(a model.Archive) string { return "upgrade to " + a.Title() }
+// UpgradeTitle names an upgrade, without an article.
+func UpgradeTitle(a model.Archive) string { return "upgrade to " + a.Title() }
 
-type answers struct{ spec.Basic }
+type selfAnswers struct{ spec.Basic }
 
-func (answers) Unit(up *model.Upgrade, _ model.Progress, m model.Member) spec.Unit {
+func (selfAnswers) Unit(up *model.Upgrade, _ model.Progress, m model.Member) spec.Unit {
 	return spec.Unit{Version: m.Version, Image: m.Image, Target: up.Archive.Images[m.Platform], Arrived: up.Archive.RunsOn(m)}
 }
 
-func (answers) Refuses(_ model.Archive, members map[string]model.Member, option, _ string) (why, remedy string) {
+func (selfAnswers) Refuses(_ model.Archive, members map[string]model.Member, option, _ string) (why, remedy string) {
 	if option == model.OptionMaxUnavailable && countObservers(members) < 2 {
 		return "only observers restart together, and the cluster has fewer than two", "leave it out"
 	}
@@ -54,37 +54,39 @@ func countObservers(members map[string]model.Member) (n int) {
 	return n
 }
 
-func (answers) Work(model.Archive) string { return "theseusd" }
+func (selfAnswers) Work(model.Archive) string { return "theseusd" }
 
 // Reserves holds until all members are settled on one version.
-func (answers) Reserves(up *model.Upgrade, _ string) bool { return up.Back != model.BackDone }
+func (selfAnswers) Reserves(up *model.Upgrade, _ string) bool { return up.Back != model.BackDone }
 
-func (answers) Subject(_ model.Archive, from, to string) string {
+func (selfAnswers) Subject(_ model.Archive, from, to string) string {
 	return "the upgrade from " + from + " to " + to
 }
 
-func (answers) Change(_ model.Archive, cluster, _, to string) string { return cluster + " -> " + to }
+func (selfAnswers) Change(_ model.Archive, cluster, _, to string) string {
+	return cluster + " -> " + to
+}
 
-func (answers) Start(a model.Archive) string {
+func (selfAnswers) Start(a model.Archive) string {
 	return "every member tests " + a.Version + " first, then they are upgraded one at a time, the leader last"
 }
 
-func (answers) Complete(a model.Archive) string {
+func (selfAnswers) Complete(a model.Archive) string {
 	return "the cluster version moves to " + a.Version + ", and the upgrade cannot be rolled back any more"
 }
 
-func (answers) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+func (selfAnswers) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
 	if len(but) == 0 {
 		return "every member runs " + up.Archive.Version
 	}
 	return "every member but " + strings.Join(but, ", ") + " runs " + up.Archive.Version
 }
 
-func (answers) Completed(a model.Archive, cluster string) string {
+func (selfAnswers) Completed(a model.Archive, cluster string) string {
 	return "cluster version " + cluster + " -> " + a.Version
 }
 
-func (answers) Step(_ *model.Upgrade, row model.Progress, u spec.Unit) string {
+func (selfAnswers) Step(_ *model.Upgrade, row model.Progress, u spec.Unit) string {
 	return map[model.Step]string{
 		model.StepWaiting:   "prepares to swap its binary",
 		model.StepReverting: "prepares to revert to its previous binary",
@@ -95,14 +97,14 @@ func (answers) Step(_ *model.Upgrade, row model.Progress, u spec.Unit) string {
 	}[row.Step]
 }
 
-func (answers) Turn(up *model.Upgrade, row model.Progress, host string) string {
+func (selfAnswers) Turn(up *model.Upgrade, row model.Progress, host string) string {
 	if row.Step == model.StepProbation {
 		return fmt.Sprintf("%s to stay healthy for %s", host, timetext.Span(up.Options.Probation))
 	}
 	return fmt.Sprintf("%s to be back on %s, %s at most", host, spec.TurnVersion(up, row), timetext.Span(up.Options.Deadline))
 }
 
-func (answers) NextTurn(up *model.Upgrade) string {
+func (selfAnswers) NextTurn(up *model.Upgrade) string {
 	end := model.StepDone
 	if up.Phase == model.PhaseReverting {
 		end = model.StepReverted
@@ -110,7 +112,7 @@ func (answers) NextTurn(up *model.Upgrade) string {
 	return "every other member to be up before the next one restarts, or leadership to move to one that is " + string(end)
 }
 
-func (answers) Verification(pending, limit string) string {
+func (selfAnswers) Verification(pending, limit string) string {
 	if pending == "" {
 		return "the leader to continue: every member passed the write and read test"
 	}

@@ -12,39 +12,39 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kind is an upgrade of services.
-var Kind = spec.Kind{
+// ServiceUpgrade is an upgrade of services.
+var ServiceUpgrade = spec.Kind{
 	ID: "service-upgrade", Level: 7,
 	Marks:   func(a model.Archive) bool { return a.OfServices() && !a.Restart },
 	Traits:  spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
-	Answers: Answers{spec.Basic{Title: self.Title}},
+	Answers: ServiceAnswers{spec.Basic{Title: self.UpgradeTitle}},
 	Phrases: spec.Phrases{
 		Check: "the checks", OwnCheck: "its trial run", Checks: "all checks",
 		Rollback:        "every host is reverted to its previous version, one at a time",
 		AfterCompletion: "stage a package of the same or a later version",
 		Choices: spec.Choices{
 			Rollback: spec.Offer("theseus system upgrade rollback", "every host is reverted to its previous version"),
-			Complete: self.Kind.Choices.Complete,
-			Stop:     self.Kind.Choices.Stop,
-			Discard:  self.Kind.Choices.Discard,
+			Complete: self.Self.Choices.Complete,
+			Stop:     self.Self.Choices.Stop,
+			Discard:  self.Self.Choices.Discard,
 		},
 	},
 }
 
-// Answers are those of an upgrade of services. A restart shares most of them.
-type Answers struct{ spec.Basic }
+// ServiceAnswers are those of an upgrade of services. A restart shares most of them.
+type ServiceAnswers struct{ spec.Basic }
 
-func (Answers) Unit(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
+func (ServiceAnswers) Unit(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
 	target := row.Image
 	if b := up.Archive.Build(row.Service); b != nil {
 		target = b.Image
 	}
-	return Instance(up, m.Instance(row.Service), target)
+	return InstanceUnit(up, m.Instance(row.Service), target)
 }
 
-// Instance returns the spec.Unit for an instance that should run the image target. The instance is nil if its
+// InstanceUnit returns the spec.Unit for an instance that should run the image target. The instance is nil if its
 // host has released the service.
-func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
+func InstanceUnit(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	if in == nil {
 		return spec.Unit{Target: target, Released: true}
 	}
@@ -56,7 +56,7 @@ func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	return u
 }
 
-func (Answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
+func (ServiceAnswers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
 	if option == model.OptionMaxUnavailable {
 		why = aboveManifests(a, members, value)
 	}
@@ -84,7 +84,7 @@ func aboveManifests(a model.Archive, members map[string]model.Member, value stri
 
 // Order puts unhealthy instances first, then the followers by rank, and the service's leader last. Within each
 // of those groups, a rollback reverses the order of the turns.
-func (Answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) int {
+func (ServiceAnswers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) int {
 	const unhealthy, follower, leader = 0, 1, 2
 	role := func(id string) int {
 		switch healthy, answered := s.Healthy[id]; {
@@ -105,10 +105,10 @@ func (Answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) int 
 	return order
 }
 
-func (Answers) Work(a model.Archive) string { return "service " + a.Service }
+func (ServiceAnswers) Work(a model.Archive) string { return "service " + a.Service }
 
 // Reserves holds while the hosts run two versions, and in the soak, which would take a restart for a failure.
-func (Answers) Reserves(up *model.Upgrade, host string) bool {
+func (ServiceAnswers) Reserves(up *model.Upgrade, host string) bool {
 	done := func(row model.Progress) bool { return row.Step == model.StepDone }
 	mixed := up.Phase.Status() == "working" && up.Paused == nil && slices.ContainsFunc(up.Members, done)
 	watches := mixed || up.Phase == model.PhaseFinished

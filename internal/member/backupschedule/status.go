@@ -50,8 +50,8 @@ func ErrNoSchedule() error {
 	return model.Problemf(model.NotFound, "no backups are scheduled: `theseus backup schedule set --every 1d` schedules them").About("backups", "schedule")
 }
 
-// Status returns the schedule with its results, or ErrNoSchedule.
-func Status(v *fsm.View, now time.Time) (model.BackupScheduleStatus, error) {
+// ScheduleStatus returns the schedule with its results, or ErrNoSchedule.
+func ScheduleStatus(v *fsm.View, now time.Time) (model.BackupScheduleStatus, error) {
 	r, err := v.ScheduledBackups()
 	if err != nil {
 		return model.BackupScheduleStatus{}, err
@@ -64,8 +64,8 @@ func Status(v *fsm.View, now time.Time) (model.BackupScheduleStatus, error) {
 		Next: next.UTC().Format(time.RFC3339), Last: r.Last, Failure: r.Failure}, err
 }
 
-// Issues returns an issue if scheduled backups are failing, and one if the last backup has no second copy.
-func Issues(v *fsm.View) ([]string, error) {
+// ScheduleIssues returns an issue if scheduled backups are failing, and one if the last backup has no second copy.
+func ScheduleIssues(v *fsm.View) ([]string, error) {
 	r, err := v.ScheduledBackups()
 	switch {
 	case err != nil || r.Schedule == nil:

@@ -21,14 +21,14 @@ const (
 	maxEvery    = 366 * 24 * time.Hour
 )
 
-// Normalize returns a schedule in the form that is stored, or an error if it is invalid.
-func Normalize(s model.BackupSchedule) (model.BackupSchedule, error) {
+// NormalizeSchedule returns a schedule in the form that is stored, or an error if it is invalid.
+func NormalizeSchedule(s model.BackupSchedule) (model.BackupSchedule, error) {
 	s.Every = timetext.ShortDuration(strings.TrimSpace(s.Every))
 	s.At = strings.TrimSpace(s.At)
 	if s.Keep < 1 || s.Keep > maxKeep {
 		return s, fmt.Errorf("keep %d: expected 1 to %d backups", s.Keep, maxKeep)
 	}
-	at, err := timetext.Window(s.At)
+	at, err := timetext.NormalWindow(s.At)
 	if err != nil {
 		return s, fmt.Errorf("at: %w", err)
 	}
@@ -75,7 +75,7 @@ func parseAt(text string) (w window.Window, err error) {
 	if err != nil {
 		return w, bad
 	}
-	if w, err = window.Parse(parts[1] + parts[2] + "-" + clock.Add(3*time.Hour).Format("15:04") + parts[3]); err != nil {
+	if w, err = window.ParseWindow(parts[1] + parts[2] + "-" + clock.Add(3*time.Hour).Format("15:04") + parts[3]); err != nil {
 		return w, bad
 	}
 	return w, nil

@@ -14,11 +14,11 @@ func TestNormalize_ScheduleSpellings(t *testing.T) {
 		"weekdays 2am": "Mon-Fri 02:00 UTC", "noon": "12:00 UTC",
 		"2:30": "02:30 UTC", " 23:00  utc": "23:00 UTC", "Saturday, Sunday 2:30 europe/berlin": "Sat,Sun 02:30 Europe/Berlin", "Mon - Fri 00:00": "Mon-Fri 00:00 UTC",
 	} {
-		if got, err := Normalize(model.BackupSchedule{At: at, Keep: 1}); err != nil || got.At != want {
+		if got, err := NormalizeSchedule(model.BackupSchedule{At: at, Keep: 1}); err != nil || got.At != want {
 			t.Errorf("%q: got %q, %v; want %q", at, got.At, err, want)
 		}
 	}
-	if got, err := Normalize(model.BackupSchedule{Every: "1 week", Keep: 1}); err != nil || got.Every != "7d" {
+	if got, err := NormalizeSchedule(model.BackupSchedule{Every: "1 week", Keep: 1}); err != nil || got.Every != "7d" {
 		t.Errorf("a week is stored as %q, %v", got.Every, err)
 	}
 	for bad, want := range map[model.BackupSchedule]string{
@@ -28,7 +28,7 @@ func TestNormalize_ScheduleSpellings(t *testing.T) {
 		{At: "24:00", Keep: 1}: "HH:MM", {At: "02:00-04:00", Keep: 1}: "HH:MM", {At: "02:00; 14:00", Keep: 1}: "HH:MM", {At: "weekly 02:00", Keep: 1}: "HH:MM", {At: "dusk", Keep: 1}: "HH:MM",
 		{At: "02:00 Mars/Olympus", Keep: 1}: "time zone", {At: "02:00 Local", Keep: 1}: "time zone",
 	} {
-		if _, err := Normalize(bad); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := NormalizeSchedule(bad); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want an error about %s", bad, err, want)
 		}
 	}
@@ -55,7 +55,7 @@ func FuzzNormalize(f *testing.F) {
 	f.Add("", "Mon-Fri 2:30 europe/berlin")
 	f.Add("1d12h", "")
 	f.Fuzz(func(t *testing.T, every, at string) {
-		s, err := Normalize(model.BackupSchedule{Every: every, At: at, Keep: 1})
+		s, err := NormalizeSchedule(model.BackupSchedule{Every: every, At: at, Keep: 1})
 		if err != nil {
 			return
 		}

@@ -23,22 +23,22 @@ const (
 	validChars = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.+-"
 )
 
-// None is the version of an unstamped binary, such as one from a plain `go build`.
-const None = "0.0.0-dev"
+// NoVersion is the version of an unstamped binary, such as one from a plain `go build`.
+const NoVersion = "0.0.0-dev"
 
-// Text returns the stamp for a program and version.
-func Text(program, version string) string { return prefix + program + "=" + version + ";" }
+// StampText returns the stamp for a program and version.
+func StampText(program, version string) string { return prefix + program + "=" + version + ";" }
 
-// Version returns the version in the stamp text. It falls back to the module's version, and then to None.
-func Version(text string) string {
-	if s, ok := parse([]byte(text)); ok {
+// StampVersion returns the version in the stamp text. It falls back to the module's version, and then to NoVersion.
+func StampVersion(text string) string {
+	if s, ok := parseTheseus([]byte(text)); ok {
 		return s.Version
 	}
 	return moduleVersion()
 }
 
-// parse reads the stamp at the beginning of text.
-func parse(text []byte) (s Stamp, ok bool) {
+// parseTheseus reads the stamp at the beginning of text.
+func parseTheseus(text []byte) (s Stamp, ok bool) {
 	rest, begins := bytes.CutPrefix(text[:min(len(text), limit)], []byte(prefix))
 	body, _, ends := bytes.Cut(rest, []byte(";"))
 	program, version, both := strings.Cut(string(body), "=")
@@ -48,8 +48,8 @@ func parse(text []byte) (s Stamp, ok bool) {
 
 func invalidChar(r rune) bool { return !strings.ContainsRune(validChars, r) }
 
-// Finder is a writer that scans a file for stamps, using a bounded amount of memory.
-type Finder struct {
+// StampFinder is a writer that scans a file for stamps, using a bounded amount of memory.
+type StampFinder struct {
 	header []byte // the beginning of the file
 	rest   []byte // unscanned bytes, which may hold the start of a stamp
 	found  []Stamp
@@ -60,7 +60,7 @@ type Finder struct {
 // chunkSize is the number of bytes searched at a time.
 const chunkSize = 64 << 10
 
-func (f *Finder) Write(p []byte) (int, error) {
+func (f *StampFinder) Write(p []byte) (int, error) {
 	f.header = append(f.header, p[:min(len(p), headerSize-len(f.header))]...)
 	for left := p; len(left) > 0; {
 		n := min(len(left), chunkSize)
@@ -72,7 +72,7 @@ func (f *Finder) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (f *Finder) searchModule(p []byte) {
+func (f *StampFinder) searchModule(p []byte) {
 	if f.module != nil {
 		return
 	}
@@ -85,7 +85,7 @@ func (f *Finder) searchModule(p []byte) {
 
 // Stamps returns the first two stamps found; a valid binary has exactly one. If there is none, it returns the
 // module's version.
-func (f *Finder) Stamps() []Stamp {
+func (f *StampFinder) Stamps() []Stamp {
 	if f.search(len(prefix)); f.found == nil {
 		return f.module
 	}
@@ -94,7 +94,7 @@ func (f *Finder) Stamps() []Stamp {
 
 // search parses each possible stamp in the buffer, provided that at least need bytes of the stamp have
 // arrived. It keeps the remaining bytes for the next call.
-func (f *Finder) search(need int) {
+func (f *StampFinder) search(need int) {
 	data := f.rest
 	for {
 		at := bytes.Index(data, []byte(prefix))
@@ -105,7 +105,7 @@ func (f *Finder) search(need int) {
 		if data = data[at:]; len(data) < need {
 			break
 		}
-		if s, ok := parse(data); ok && len(f.found) < 2 {
+		if s, ok := parseTheseus(data); ok && len(f.found) < 2 {
 			f.found = append(f.found, s)
 		}
 		data = data[len(prefix):]

@@ -10,7 +10,7 @@ import (
 
 func find(t *testing.T, bytes []byte, by int) []Stamp {
 	t.Helper()
-	var f Finder
+	var f StampFinder
 	for len(bytes) > 0 {
 		n := min(by, len(bytes))
 		if _, err := f.Write(bytes[:n]); err != nil {
@@ -27,7 +27,7 @@ func find(t *testing.T, bytes []byte, by int) []Stamp {
 
 func TestFinder_Stamps(t *testing.T) {
 	one := Stamp{"theseusd", "1.1.0-rc.1+7"}
-	text := Text(one.Program, one.Version)
+	text := StampText(one.Program, one.Version)
 	module := func(version string) string {
 		return "\x00path\tgithub.com/theseusd/theseus/cmd/theseusd\nmod\tgithub.com/theseusd/theseus\t" + version + "\th1:x\n"
 	}
@@ -43,15 +43,15 @@ func TestFinder_Stamps(t *testing.T) {
 		{"twice", text + text, []Stamp{one, one}},
 		{"five times", strings.Repeat(text, 5), []Stamp{one, one}},
 		{"unterminated", text[:len(text)-1], nil},
-		{"without a version", Text("theseusd", ""), nil},
-		{"with a space", Text("theseusd", "1.1.0 beta"), nil},
+		{"without a version", StampText("theseusd", ""), nil},
+		{"with a space", StampText("theseusd", "1.1.0 beta"), nil},
 		{"a module's version", module("v1.2.3"), []Stamp{{"theseusd", "1.2.3"}}},
 		{"twice, as Go writes it", strings.Repeat(module("v1.2.3-rc.1"), 2), []Stamp{{"theseusd", "1.2.3-rc.1"}}},
 		{"a stamp after a module's version", module("v1.2.3") + text, []Stamp{one}},
 		{"a checkout", module("(devel)"), nil},
 		{"a changed checkout", module("v1.2.3+dirty"), nil},
 		{"an untagged commit", module("v1.2.4-0.20260102030405-0123456789ab"), nil},
-		{"too long", Text("theseusd", strings.Repeat("1", limit)), nil},
+		{"too long", StampText("theseusd", strings.Repeat("1", limit)), nil},
 	}
 	for _, r := range rows {
 		for _, by := range []int{1, 7, 64, 1 << 20} {
@@ -63,7 +63,7 @@ func TestFinder_Stamps(t *testing.T) {
 }
 
 func TestFinder_BoundedMemory(t *testing.T) {
-	var f Finder
+	var f StampFinder
 	long := bytes.Repeat([]byte(prefix), 1<<16)
 	if _, err := f.Write(long); err != nil {
 		t.Fatal(err)
@@ -75,9 +75,9 @@ func TestFinder_BoundedMemory(t *testing.T) {
 
 func TestVersion_Unstamped(t *testing.T) {
 	for text, want := range map[string]string{
-		"": None, "1.1.0": None, Text("theseusd", "1.1.0"): "1.1.0", Text("theseusd", "v1.1.0"): "1.1.0",
+		"": NoVersion, "1.1.0": NoVersion, StampText("theseusd", "1.1.0"): "1.1.0", StampText("theseusd", "v1.1.0"): "1.1.0",
 	} {
-		if got := Version(text); got != want {
+		if got := StampVersion(text); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}

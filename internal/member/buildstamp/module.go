@@ -27,14 +27,14 @@ func tagged(version string) (_ string, ok bool) {
 	return strings.TrimPrefix(version, "v"), release.MatchString(version) && !pseudo.MatchString(version)
 }
 
-// moduleVersion returns the running binary's version from its build information, or None.
+// moduleVersion returns the running binary's version from its build information, or NoVersion.
 func moduleVersion() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		if version, ok := tagged(info.Main.Version); ok {
 			return version
 		}
 	}
-	return None
+	return NoVersion
 }
 
 // parseModule searches data for build information and returns the program's name and version. debug/buildinfo
@@ -57,6 +57,6 @@ func parseModule(data []byte) (s Stamp, ok bool) {
 // The demo builds its packages this way.
 func Relabel(binary []byte, from Stamp, version string) []byte {
 	module := func(version string) []byte { return []byte("\nmod\tgithub.com/theseusd/theseus\tv" + version + "\t") }
-	binary = bytes.ReplaceAll(binary, []byte(Text(from.Program, from.Version)), []byte(Text(from.Program, version)))
+	binary = bytes.ReplaceAll(binary, []byte(StampText(from.Program, from.Version)), []byte(StampText(from.Program, version)))
 	return bytes.ReplaceAll(binary, module(from.Version), module(version))
 }

@@ -2,10 +2,10 @@ package buildstamp
 
 import "github.com/Masterminds/semver/v3"
 
-// Older reports whether Theseus's version a precedes b. It is false if either is invalid.
+// OlderTheseus reports whether Theseus's version a precedes b. It is false if either is invalid.
 //
-// Package fsm applies the log by Older and SameLine, so a change of their results needs a new protocol level.
-func Older(a, b string) bool {
+// Package fsm applies the log by OlderTheseus and SameLine, so a change of their results needs a new protocol level.
+func OlderTheseus(a, b string) bool {
 	x, errX := semver.StrictNewVersion(a)
 	y, errY := semver.StrictNewVersion(b)
 	return errX == nil && errY == nil && x.LessThan(y)

@@ -11,7 +11,7 @@ const headerSize = 20
 
 // Platform returns the platform in the executable's header, such as linux/amd64. It returns "" for an unknown
 // format, such as a script.
-func (f *Finder) Platform() string {
+func (f *StampFinder) Platform() string {
 	switch h := f.header; {
 	case len(h) < headerSize:
 		return ""

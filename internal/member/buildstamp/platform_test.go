@@ -8,7 +8,7 @@ import (
 
 func platformOf(t *testing.T, file []byte, by int) string {
 	t.Helper()
-	var f Finder
+	var f StampFinder
 	for len(file) > 0 {
 		n := min(by, len(file))
 		if _, err := f.Write(file[:n]); err != nil {

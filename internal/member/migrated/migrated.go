@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Has reports whether the data has had the named migration of a release. Without a record it is always true.
-func Has(r model.MigrationRecord, name, version string) bool {
-	has := !buildstamp.Older(r.Since, version)
+// HasMigrated reports whether the data has had the named migration of a release. Without a record it is always true.
+func HasMigrated(r model.MigrationRecord, name, version string) bool {
+	has := !buildstamp.OlderTheseus(r.Since, version)
 	for _, m := range r.Migrations {
 		switch {
 		case m.Name != name:
@@ -27,21 +27,21 @@ func Has(r model.MigrationRecord, name, version string) bool {
 	return has
 }
 
-// Unfinished returns the recorded migrations that a version needs, and that the data has not had.
-func Unfinished(r model.MigrationRecord, version string) []model.RecordedMigration {
+// UnfinishedMigrations returns the recorded migrations that a version needs, and that the data has not had.
+func UnfinishedMigrations(r model.MigrationRecord, version string) []model.RecordedMigration {
 	var all []model.RecordedMigration
 	for _, m := range r.Migrations {
-		if m.State != model.MigrationDone && !buildstamp.Older(version, m.Version) {
+		if m.State != model.MigrationDone && !buildstamp.OlderTheseus(version, m.Version) {
 			all = append(all, m)
 		}
 	}
 	return all
 }
 
-// Unmet returns the migrations that a package's version needs, and that neither the data has had nor the package brings.
-func Unmet(r model.MigrationRecord, a model.Archive) []model.RecordedMigration {
+// UnmetMigrations returns the migrations that a package's version needs, and that neither the data has had nor the package brings.
+func UnmetMigrations(r model.MigrationRecord, a model.Archive) []model.RecordedMigration {
 	var all []model.RecordedMigration
-	for _, m := range Unfinished(Require(r, a), a.Version) {
+	for _, m := range UnfinishedMigrations(RequireMigrations(r, a), a.Version) {
 		if a.Migration(m.Name) == nil {
 			all = append(all, m)
 		}
@@ -49,9 +49,9 @@ func Unmet(r model.MigrationRecord, a model.Archive) []model.RecordedMigration {
 	return all
 }
 
-// Require returns r with the migrations that a package names or brings as pending, unless r has them already.
+// RequireMigrations returns r with the migrations that a package names or brings as pending, unless r has them already.
 // Tasks convert no data, so they are never pending.
-func Require(r model.MigrationRecord, a model.Archive) model.MigrationRecord {
+func RequireMigrations(r model.MigrationRecord, a model.Archive) model.MigrationRecord {
 	if a.Rules != nil {
 		for _, name := range slices.Sorted(maps.Keys(a.Rules.Migrations)) {
 			r = require(r, name, a.Rules.Migrations[name])
@@ -69,14 +69,14 @@ func require(r model.MigrationRecord, name, version string) model.MigrationRecor
 	listed := slices.ContainsFunc(r.Migrations, func(m model.RecordedMigration) bool {
 		return m.Name == name && buildstamp.SameLine(m.Version, version)
 	})
-	if listed || Has(r, name, version) {
+	if listed || HasMigrated(r, name, version) {
 		return r
 	}
-	return Set(r, model.RecordedMigration{Name: name, Version: version, State: model.MigrationPending})
+	return SetMigration(r, model.RecordedMigration{Name: name, Version: version, State: model.MigrationPending})
 }
 
-// Set returns r with a migration's new state. A finished run also settles the unfinished ones that it counts for.
-func Set(r model.MigrationRecord, m model.RecordedMigration) model.MigrationRecord {
+// SetMigration returns r with a migration's new state. A finished run also settles the unfinished ones that it counts for.
+func SetMigration(r model.MigrationRecord, m model.RecordedMigration) model.MigrationRecord {
 	var all []model.RecordedMigration
 	placed := false
 	for _, old := range r.Migrations {
@@ -98,29 +98,29 @@ func Set(r model.MigrationRecord, m model.RecordedMigration) model.MigrationReco
 	return r
 }
 
-// Ahead returns the migrations of releases after version that have converted data, as before a rollback.
-func Ahead(r model.MigrationRecord, version string) []model.RecordedMigration {
+// MigrationsAhead returns the migrations of releases after version that have converted data, as before a rollback.
+func MigrationsAhead(r model.MigrationRecord, version string) []model.RecordedMigration {
 	var all []model.RecordedMigration
 	for _, m := range r.Migrations {
-		if m.State == model.MigrationPartial && buildstamp.Older(version, m.Version) {
+		if m.State == model.MigrationPartial && buildstamp.OlderTheseus(version, m.Version) {
 			all = append(all, m)
 		}
 	}
 	return all
 }
 
-// Restored returns the record of a backup's data in a cluster at version. r is the backup's own record, or the zero value.
-func Restored(r model.MigrationRecord, backup model.BackupHeader, version string) model.MigrationRecord {
+// RestoredMigrations returns the record of a backup's data in a cluster at version. r is the backup's own record, or the zero value.
+func RestoredMigrations(r model.MigrationRecord, backup model.BackupHeader, version string) model.MigrationRecord {
 	if r.Since == "" {
 		return model.MigrationRecord{Since: backup.Version}
 	}
 	r.Migrations = slices.Clone(r.Migrations)
 	for i, m := range r.Migrations {
-		if m.State == model.MigrationDone && buildstamp.Older(version, m.Version) {
+		if m.State == model.MigrationDone && buildstamp.OlderTheseus(version, m.Version) {
 			r.Migrations[i].State = model.MigrationPartial // this cluster writes the old form again
 		}
 	}
-	if buildstamp.Older(backup.Version, version) {
+	if buildstamp.OlderTheseus(backup.Version, version) {
 		gap := model.VersionGap{From: backup.Version, To: version}
 		if r.Unchecked != nil {
 			gap.From = r.Unchecked.From
@@ -132,5 +132,5 @@ func Restored(r model.MigrationRecord, backup model.BackupHeader, version string
 
 // covers reports whether a run of the migration of release ran counts for the release needed.
 func covers(ran, needed string) bool {
-	return !buildstamp.Older(ran, needed) || buildstamp.SameLine(ran, needed)
+	return !buildstamp.OlderTheseus(ran, needed) || buildstamp.SameLine(ran, needed)
 }

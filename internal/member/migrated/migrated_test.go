@@ -35,7 +35,7 @@ func TestHas(t *testing.T) {
 		"a later line has reused it":      {since("1.0.0", form("1.1.0", done), form("1.2.0", partial)), true},
 		"another migration is done alone": {since("1.0.0", model.RecordedMigration{Name: "size", Version: "1.1.2", State: done}), false},
 	} {
-		if got := Has(c.record, "form", "1.1.2"); got != c.want {
+		if got := HasMigrated(c.record, "form", "1.1.2"); got != c.want {
 			t.Errorf("%s: Has = %v, want %v", name, got, c.want)
 		}
 	}
@@ -43,7 +43,7 @@ func TestHas(t *testing.T) {
 
 func TestSet_DoneSettlesEarlierRuns(t *testing.T) {
 	r := since("1.0.0", form("1.1.0", model.MigrationPartial), form("1.3.0", model.MigrationPending))
-	got := Set(r, form("1.2.0", model.MigrationDone))
+	got := SetMigration(r, form("1.2.0", model.MigrationDone))
 	want := since("1.0.0", form("1.3.0", model.MigrationPending), form("1.2.0", model.MigrationDone))
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -71,7 +71,7 @@ func TestUnmet(t *testing.T) {
 		"half done, and continued":    {halfDone, model.Archive{Version: "1.1.1", Migrations: brings}, "[]"},
 		"half done for a later build": {halfDone, model.Archive{Version: "1.0.1"}, "[]"},
 	} {
-		if got := fmt.Sprint(Unmet(c.record, c.archive)); got != c.want {
+		if got := fmt.Sprint(UnmetMigrations(c.record, c.archive)); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
@@ -94,7 +94,7 @@ func TestRestored(t *testing.T) {
 		"made in the soak":      {old, "1.0.0", "1.0.0", since("1.0.0", form("1.1.0", model.MigrationPartial))},
 		"a backup of no record": {model.MigrationRecord{}, "1.6.0", "1.8.0", since("1.6.0")},
 	} {
-		got := Restored(c.record, model.BackupHeader{Version: c.backup}, c.cluster)
+		got := RestoredMigrations(c.record, model.BackupHeader{Version: c.backup}, c.cluster)
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}

@@ -4,19 +4,19 @@ package replication
 
 import "time"
 
-// Path is served by every member; a follower forwards to the leader. Earlier releases return NotFound.
-const Path = "/lagging"
+// ReplicationPath is served by every member; a follower forwards to the leader. Earlier releases return NotFound.
+const ReplicationPath = "/lagging"
 
-// Limit is how long members may take to store the probe entry that the leader appends.
-const Limit = 5 * time.Second
+// ReplicationLimit is how long members may take to store the probe entry that the leader appends.
+const ReplicationLimit = 5 * time.Second
 
-// Question names the members to check.
-type Question struct {
+// ReplicationQuestion names the members to check.
+type ReplicationQuestion struct {
 	Members   []string `json:"members"`             // member IDs
 	Forwarded bool     `json:"forwarded,omitempty"` // set by a follower, to prevent a second forward
 }
 
-// Answer names the members that did not store the entry within Limit.
-type Answer struct {
+// ReplicationAnswer names the members that did not store the entry within ReplicationLimit.
+type ReplicationAnswer struct {
 	Lagging []string `json:"lagging"`
 }

@@ -18,21 +18,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Folder is the directory in the archive that holds all files.
-const Folder = "theseus-support/"
+// BundleFolder is the directory in the archive that holds all files.
+const BundleFolder = "theseus-support/"
 
 // maxParallel limits how many parts are collected at a time.
 const maxParallel = 64
 
-// Part is a file of the bundle. Only explicitly listed parts are included.
-type Part struct {
+// BundlePart is a file of the bundle. Only explicitly listed parts are included.
+type BundlePart struct {
 	file, what string
 	read       func(context.Context) (content []byte, note string, err error)
 }
 
-// JSON makes a part from a value. The bundle masks secrets in all of its strings.
-func JSON[V any](file, what string, read func(context.Context) (V, error)) Part {
-	return Part{file + ".json", what, func(ctx context.Context) ([]byte, string, error) {
+// JSONPart makes a part from a value. The bundle masks secrets in all of its strings.
+func JSONPart[V any](file, what string, read func(context.Context) (V, error)) BundlePart {
+	return BundlePart{file + ".json", what, func(ctx context.Context) ([]byte, string, error) {
 		v, err := read(ctx)
 		if err != nil {
 			return nil, "", err
@@ -47,20 +47,20 @@ func JSON[V any](file, what string, read func(context.Context) (V, error)) Part 
 }
 
 // memberParts returns the parts for each member's report and log, which that member has already scrubbed.
-func (c *Collector) memberParts(s *scrub.Scrubber) (parts []Part) {
+func (c *Collector) memberParts(s *scrub.Scrubber) (parts []BundlePart) {
 	all, err := c.members()
 	if err != nil {
-		parts = append(parts, Part{"members/", "the other members", func(context.Context) ([]byte, string, error) { return nil, "", err }})
+		parts = append(parts, BundlePart{"members/", "the other members", func(context.Context) ([]byte, string, error) { return nil, "", err }})
 	}
 	for _, m := range all {
 		dir := "members/" + url.PathEscape(m.Name) + "/"
 		if strings.Trim(m.Name, ".") == "" {
 			dir = "members/" + m.ID + "/"
 		}
-		report := JSON(dir+"member", "version, issues, Raft state and settings of "+m.Name, func(ctx context.Context) (json.RawMessage, error) {
+		report := JSONPart(dir+"member", "version, issues, Raft state and settings of "+m.Name, func(ctx context.Context) (json.RawMessage, error) {
 			return callMember[json.RawMessage](ctx, c.Cluster, m, pathReport, LogQuery{})
 		})
-		parts = append(parts, report, Part{dir + "log.txt", "recent log of " + m.Name, func(ctx context.Context) ([]byte, string, error) {
+		parts = append(parts, report, BundlePart{dir + "log.txt", "recent log of " + m.Name, func(ctx context.Context) ([]byte, string, error) {
 			log, err := c.fetchLog(ctx, m, LogQuery{}, s)
 			var text bytes.Buffer
 			for _, l := range log.Lines {
@@ -85,7 +85,7 @@ type collected struct {
 
 // collect reads a part. A panic fails only that part, so that a broken cluster's state cannot crash the
 // collecting member.
-func (p Part) collect(ctx context.Context, index int) (got collected) {
+func (p BundlePart) collect(ctx context.Context, index int) (got collected) {
 	got.index = index
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -98,7 +98,7 @@ func (p Part) collect(ctx context.Context, index int) (got collected) {
 
 // Bundle returns a tar.gz with the given parts, those of every member, and an index. A part that
 // fails, or is not ready within the time limit, is named in the index as missing.
-func (c *Collector) Bundle(ctx context.Context, by string, within time.Duration, parts []Part) ([]byte, error) {
+func (c *Collector) Bundle(ctx context.Context, by string, within time.Duration, parts []BundlePart) ([]byte, error) {
 	s := c.scrubber()
 	parts = slices.Concat(parts, c.memberParts(s))
 	index := model.BundleIndex{Made: model.Stamp(time.Now()), By: by, Through: c.Self.Name}
@@ -130,7 +130,7 @@ func (c *Collector) Bundle(ctx context.Context, by string, within time.Duration,
 
 // collect reads the parts concurrently. The channel closes at the time limit, even if a part ignores
 // its context.
-func collect(ctx context.Context, within time.Duration, parts []Part) <-chan collected {
+func collect(ctx context.Context, within time.Duration, parts []BundlePart) <-chan collected {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	results, inTime, slots := make(chan collected), make(chan collected), make(chan struct{}, maxParallel)
 	for i, p := range parts {
@@ -208,7 +208,7 @@ func newArchive() *archive {
 
 func (a *archive) add(name string, content []byte) {
 	if a.err == nil {
-		a.err = a.tar.WriteHeader(&tar.Header{Name: Folder + name, Mode: 0o600, Size: int64(len(content)), ModTime: time.Now().Truncate(time.Second)})
+		a.err = a.tar.WriteHeader(&tar.Header{Name: BundleFolder + name, Mode: 0o600, Size: int64(len(content)), ModTime: time.Now().Truncate(time.Second)})
 	}
 	if a.err == nil {
 		_, a.err = a.tar.Write(content)

@@ -20,8 +20,8 @@ const (
 	pathReport = "/support/report"
 )
 
-// Cluster calls other members.
-type Cluster interface {
+// SupportCluster calls other members.
+type SupportCluster interface {
 	Call(ctx context.Context, member, path string, in, out any) error
 	Handle(path string, answer func(ctx context.Context, question json.RawMessage) (any, error))
 }
@@ -31,21 +31,21 @@ type Records interface {
 	View(read func(*fsm.View) error) error
 }
 
-// Config holds a Collector's dependencies.
-type Config struct {
+// SupportConfig holds a Collector's dependencies.
+type SupportConfig struct {
 	Self    model.Member
-	Cluster Cluster
+	Cluster SupportCluster
 	Records Records
 	Tail    *logtail.Tail
 	// Report describes this member.
-	Report func() Report
+	Report func() MemberReport
 	// Secrets returns the secrets in this member's configuration.
 	Secrets     func() []string
 	ServiceRoot string
 }
 
-// Report is a member's description of itself.
-type Report struct {
+// MemberReport is a member's description of itself.
+type MemberReport struct {
 	Version  string            `json:"version"`
 	Image    string            `json:"image"`
 	Platform string            `json:"platform"`
@@ -67,10 +67,10 @@ type RaftState struct {
 }
 
 // Collector serves this member's log and report, and fetches those of other members.
-type Collector struct{ Config }
+type Collector struct{ SupportConfig }
 
-// New returns a Collector, and registers its handlers for calls from other members. Call it during startup.
-func New(config Config) *Collector {
+// NewCollector returns a Collector, and registers its handlers for calls from other members. Call it during startup.
+func NewCollector(config SupportConfig) *Collector {
 	c := &Collector{config}
 	c.Cluster.Handle(pathLog, c.handleLog)
 	c.Cluster.Handle(pathReport, c.handleReport)
@@ -101,7 +101,7 @@ type unreachableError interface {
 }
 
 // callMember calls a member, and turns a failure into a problem with a remedy.
-func callMember[Answer any](ctx context.Context, c Cluster, m model.Member, path string, q LogQuery) (a Answer, err error) {
+func callMember[Answer any](ctx context.Context, c SupportCluster, m model.Member, path string, q LogQuery) (a Answer, err error) {
 	err = c.Call(ctx, m.ID, path, q, &a)
 	const journal = "read its log on its host: `journalctl -u theseusd`, or recent.log in its data directory"
 	silent, unreachable := errors.AsType[unreachableError](err)

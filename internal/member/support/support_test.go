@@ -25,7 +25,7 @@ func (unreadable) View(func(*fsm.View) error) error { return errors.New("the sto
 func logged(t *testing.T, write func(*slog.Logger)) model.MemberLog {
 	tail := logtail.New(slog.NewTextHandler(io.Discard, nil))
 	write(slog.New(tail))
-	c := Collector{Config{Records: unreadable{}, Tail: tail, Secrets: func() []string { return nil }}}
+	c := Collector{SupportConfig{Records: unreadable{}, Tail: tail, Secrets: func() []string { return nil }}}
 	answer, err := c.handleLog(t.Context(), []byte("{}"))
 	if err != nil {
 		t.Fatal(err)
@@ -61,10 +61,10 @@ func TestCollect_HangingAndPanickingParts(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
 		began, got := time.Now(), map[int]collected{}
-		for one := range collect(t.Context(), time.Minute, []Part{
-			JSON("hangs", "", func(context.Context) (int, error) { <-release; return 0, nil }),
-			JSON("panics", "", func(context.Context) (int, error) { panic("boom") }),
-			JSON("works", "", func(context.Context) (int, error) { return 7, nil }),
+		for one := range collect(t.Context(), time.Minute, []BundlePart{
+			JSONPart("hangs", "", func(context.Context) (int, error) { <-release; return 0, nil }),
+			JSONPart("panics", "", func(context.Context) (int, error) { panic("boom") }),
+			JSONPart("works", "", func(context.Context) (int, error) { return 7, nil }),
 		}) {
 			got[one.index] = one
 		}

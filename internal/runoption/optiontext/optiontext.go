@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Check refuses a value that is not of the option's type, or outside its limits. The error begins with the value.
-func Check(o runoption.Option, text string) error {
+// CheckOption refuses a value that is not of the option's type, or outside its limits. The error begins with the value.
+func CheckOption(o runoption.Option, text string) error {
 	switch o.Type {
 	case runoption.Switch:
 		return checkChoice(text, "true")
@@ -63,8 +63,8 @@ func checkChoice(text string, choices ...string) error {
 	return nil
 }
 
-// Respell rewrites each duration in values, and returns values.
-func Respell(values runoption.Values, spell func(string) string) runoption.Values {
+// RespellOptions rewrites each duration in values, and returns values.
+func RespellOptions(values runoption.Values, spell func(string) string) runoption.Values {
 	for name := range values {
 		if runoption.Named(name).Type == runoption.Duration {
 			values[name] = []string{spell(values.Text(name))}
@@ -73,8 +73,8 @@ func Respell(values runoption.Values, spell func(string) string) runoption.Value
 	return values
 }
 
-// Flags returns the sorted flags that give values, such as "--deadline 5m".
-func Flags(values runoption.Values) (flags []string) {
+// OptionFlags returns the sorted flags that give values, such as "--deadline 5m".
+func OptionFlags(values runoption.Values) (flags []string) {
 	for _, o := range runoption.Table {
 		switch text := values.Text(o.Name); {
 		case text == "":

@@ -19,7 +19,7 @@ import (
 // checkHazards refuses an adoption that would break the service or lose its files. It changes nothing.
 func (a adopter) checkHazards(ctx context.Context) (notes []string, err error) {
 	m := a.Manifest
-	h := hazard.Service{Root: a.Root, Trees: records.TreesDir + "/" + a.Name, Paths: m.Paths, User: a.RunAs, Package: a.contents,
+	h := hazard.Adoptee{Root: a.Root, Trees: records.TreesDir + "/" + a.Name, Paths: m.Paths, User: a.RunAs, Package: a.contents,
 		SameVersion: manifest.SameVersion(m.Version, a.version), Distributed: map[string]bool{}}
 	current, intact := a.intactTree()
 	if intact {
@@ -32,7 +32,7 @@ func (a adopter) checkHazards(ctx context.Context) (notes []string, err error) {
 	}
 	// Allow writable parents if no path is new: the earlier adoption has checked those paths already.
 	h.AllowWritableParent = a.allowWritableParent || !slices.ContainsFunc(h.Paths, func(path string) bool { return !slices.Contains(a.earlier.Paths, path) })
-	owners, err := distro.System{Root: a.Root}.Owners(ctx, h.Paths)
+	owners, err := distro.Distro{Root: a.Root}.Owners(ctx, h.Paths)
 	if err != nil {
 		return nil, fmt.Errorf("find the packages that own the files of %s: %w", a.Name, err)
 	}

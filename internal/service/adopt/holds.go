@@ -28,7 +28,7 @@ type holds struct {
 // planHolds finds the distribution's packages that own the adopted files. It records them in a.Holds, so that
 // releasing the service lifts their holds. Packages that the operator already holds are not recorded.
 func planHolds(ctx context.Context, s records.Service, a *records.Adoption) (h holds, err error) {
-	system := distro.System{Root: s.Root}
+	system := distro.Distro{Root: s.Root}
 	h.Service, h.adopted = s, *a
 	h.before, _ = s.ReadCurrent() // a first adoption has no current tree
 	if h.owners, err = system.Owners(ctx, a.Paths); err != nil {
@@ -63,7 +63,7 @@ func (h holds) apply(ctx context.Context) error {
 	if err := disk.WriteJSON(h.File(records.OwnersFile), h.owners); err != nil {
 		return err
 	}
-	if err := (distro.System{Root: h.Root}).Hold(ctx, h.hold); err != nil {
+	if err := (distro.Distro{Root: h.Root}).Hold(ctx, h.hold); err != nil {
 		return fmt.Errorf("hold %s: %w: if apt is running, wait for it and %s", strings.Join(h.hold, ", "), err, h.AdoptAgain())
 	}
 	return h.recordDebs(ctx)
@@ -79,7 +79,7 @@ func releasedDebs(s records.Service) string {
 // adoption copies from the installed files. Normally the packages are those that dpkg has installed, but a
 // baseline made from a changed or released tree keeps that tree's packages.
 func (h holds) recordDebs(ctx context.Context) error {
-	system := distro.System{Root: h.Root}
+	system := distro.Distro{Root: h.Root}
 	t, err := h.ReadCurrent()
 	if err != nil || !t.Baseline || len(t.Debs.Own) > 0 || !system.Dpkg() {
 		return err
@@ -128,7 +128,7 @@ func othersHolds(s records.Service) (names []string) {
 // restored files differ from the version that dpkg has installed. version is the service's version, or "" if
 // the files are the ones that dpkg installed.
 func liftHolds(ctx context.Context, s records.Service, a records.Adoption, version string) (notes []string, err error) {
-	system, shared := distro.System{Root: s.Root}, othersHolds(s)
+	system, shared := distro.Distro{Root: s.Root}, othersHolds(s)
 	held := map[string]deb.Package{}
 	for _, name := range a.Holds {
 		p, err := system.Package(ctx, name)
@@ -176,7 +176,7 @@ func differences(ctx context.Context, s records.Service, a records.Adoption, pac
 	if err != nil {
 		return nil, err
 	}
-	sums, err := distro.System{Root: s.Root}.Sums(ctx, names)
+	sums, err := distro.Distro{Root: s.Root}.Sums(ctx, names)
 	if err != nil {
 		return nil, err
 	}

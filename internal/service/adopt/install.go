@@ -62,7 +62,7 @@ func (p Plan) checkInstall(ctx context.Context) (err error) {
 	if err := deploy.CheckRelations(ctx, s, m.Debs); err != nil || m.Unit == "" {
 		return err
 	}
-	h := hazard.Service{Root: s.Root, Trees: records.TreesDir + "/" + s.Name, Paths: m.Paths, Package: p.contents}
+	h := hazard.Adoptee{Root: s.Root, Trees: records.TreesDir + "/" + s.Name, Paths: m.Paths, Package: p.contents}
 	if h.Unit, _, err = describeUnit(ctx, m.Unit); err != nil {
 		return host.Refused("%s: %v", s.Name, err)
 	}

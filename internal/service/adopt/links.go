@@ -118,7 +118,7 @@ func settle(s records.Service, path, dir string, links map[string]string) error 
 	if !disk.Exists(records.Spare(file)) || disk.IsLink(records.Spare(file)) {
 		return setAside(file)
 	}
-	if hazard.Pinned(disk.RealPlace(records.Spare(file))) {
+	if hazard.HasWorkingProcess(disk.RealPlace(records.Spare(file))) {
 		return setAside(file)
 	}
 	for link, target := range links {
@@ -141,7 +141,7 @@ func settle(s records.Service, path, dir string, links map[string]string) error 
 		return setAside(file)
 	case err != nil:
 		return err
-	case hazard.Used(disk.RealPlace(records.Spare(file))): // a process that started in the meantime uses the copy
+	case hazard.InUse(disk.RealPlace(records.Spare(file))): // a process that started in the meantime uses the copy
 		return setAside(file)
 	}
 	return os.RemoveAll(records.Spare(file))

@@ -191,7 +191,7 @@ func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) 
 
 // trustedSigner verifies a package with the plan's keys, and returns its signer.
 func (p Plan) trustedSigner(proof staging.Proof, earlier records.Adoption) (string, error) {
-	keys, err := keylist.Pin(p.Keys, p.OwnKeys, nil)
+	keys, err := keylist.PinKeys(p.Keys, p.OwnKeys, nil)
 	if sameKeys(p.Keys, earlier.Keys) {
 		keys, _, err = deploy.TrustedKeys(p.service, records.Adoption{Keys: p.Keys, OwnKeys: p.OwnKeys}, nil)
 	}

@@ -136,7 +136,7 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 
 // ClientNotes describes the steps of a client that no turn could try.
 func (r Registration) ClientNotes(ctx context.Context) []string {
-	return clientcheck.Few(r.runner.TryClients(ctx, r.Manifest, clientcheck.Selection{}).Notes())
+	return clientcheck.FewNotes(r.runner.TryClients(ctx, r.Manifest, clientcheck.CheckSelection{}).Notes())
 }
 
 // Register writes the manifest, and returns notes for the operator.

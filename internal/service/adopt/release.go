@@ -138,14 +138,14 @@ func checkMovable(s records.Service, a records.Adoption) error {
 		if err != nil || !s.Linked(path) {
 			continue
 		}
-		if hazard.Pinned(real) {
+		if hazard.HasWorkingProcess(real) {
 			return host.Refused("%s cannot be moved back, because a sandboxed process works there: "+
 				"stop the service, release it, and start it again", s.Root+path)
 		}
 		if mountOf(real) == mountOf(filepath.Dir(s.Root+path)) {
 			continue
 		}
-		writer, err := hazard.Writer(real)
+		writer, err := hazard.WriterOf(real)
 		if err != nil {
 			return err
 		}
@@ -168,7 +168,7 @@ func mountOf(file string) [3]uint64 {
 func sweep(s records.Service, keep []string) (notes []string, err error) {
 	images, err := treeDirs(s)
 	for _, image := range images {
-		if !slices.Contains(keep, image) && !hazard.Used(disk.RealPlace(s.TreeDir(image))) {
+		if !slices.Contains(keep, image) && !hazard.InUse(disk.RealPlace(s.TreeDir(image))) {
 			err = errors.Join(err, deploy.Discard(s, image))
 		}
 	}

@@ -41,7 +41,7 @@ func withBackup(work procedure, backUp func() error) procedure {
 // backUp makes the backup before a contract migration, and names it in the job's log.
 func (p place) backUp(ctx context.Context, o order, log io.Writer) error {
 	l := records.OpenLocal(host.Config{Root: p.Root, Member: o.Member})
-	made, err := backups.Make(ctx, l, p.Name, o.Image, model.BackupForContract)
+	made, err := backups.MakeBackup(ctx, l, p.Name, o.Image, model.BackupForContract)
 	switch {
 	case err != nil:
 		return fmt.Errorf("backup could not run: %w", err)

@@ -35,7 +35,7 @@ func TestSupervise_BacksUpFirst(t *testing.T) {
 				})
 				o := order{Migration: "drop", Image: NewImage, Member: "n1", BackUp: true}
 				end := Must(place{FakeApp}.supervise(h.Context(), o))
-				made := Must(backups.List(FakeApp))
+				made := Must(backups.ListBackups(FakeApp))
 				fakehost.Equal(h, disk.Exists("/dropped"), c.runs)
 				fakehost.Equal(h, len(made) == 1, c.runs)
 				fakehost.Equal(h, end.NotRun, c.failure != "")

@@ -107,7 +107,7 @@ func (p place) commands(ctx context.Context, o order) (commands, error) {
 	own := tree.Manifest
 	c := commands{migration: migration{Migration: m, ownCheck: own.Commands[manifest.Check], checkLimit: own.Timeout}}
 	if o.Backup != "" {
-		dir, err := backups.ForUndo(p.Service, o.Backup)
+		dir, err := backups.BackupForUndo(p.Service, o.Backup)
 		if err != nil {
 			return c, err
 		}

@@ -17,10 +17,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Delete implements host.Backups.
-func Delete(ctx context.Context, service records.Service, names []string) error {
+// DeleteBackup implements host.Backups.
+func DeleteBackup(ctx context.Context, service records.Service, names []string) error {
 	s := store{service}
-	unlock, err := s.lock(ctx, records.InstallWait) // or the next probe would join in with Sweep
+	unlock, err := s.lock(ctx, records.InstallWait) // or the next probe would join in with SweepBackups
 	if err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func Delete(ctx context.Context, service records.Service, names []string) error 
 		if !ownName.MatchString(name) {
 			return host.Refused("%.64q is not the name of a backup", name)
 		}
-		r, err := disk.ReadJSON[Record](s.record(name))
+		r, err := disk.ReadJSON[BackupRecord](s.record(name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -49,8 +49,8 @@ func Delete(ctx context.Context, service records.Service, names []string) error 
 	return nil
 }
 
-// Sweep deletes the partial backups that a crash has left. It does nothing while a backup is being made or deleted.
-func Sweep(ctx context.Context, service records.Service) error {
+// SweepBackups deletes the partial backups that a crash has left. It does nothing while a backup is being made or deleted.
+func SweepBackups(ctx context.Context, service records.Service) error {
 	s := store{service}
 	if names, err := s.namesWith(partialSuffix); err != nil || len(names) == 0 {
 		return err

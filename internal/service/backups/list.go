@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// List returns the backups that Theseus has made of a service, oldest first. It needs no root.
-func List(service records.Service) (all []model.StoredBackup, err error) {
+// ListBackups returns the backups that Theseus has made of a service, oldest first. It needs no root.
+func ListBackups(service records.Service) (all []model.StoredBackup, err error) {
 	s := store{service}
 	entries, err := os.ReadDir(s.Backups())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -27,7 +27,7 @@ func List(service records.Service) (all []model.StoredBackup, err error) {
 		if !ownName.MatchString(e.Name()) {
 			continue
 		}
-		r, err := disk.ReadOptional[Record](s.record(e.Name()))
+		r, err := disk.ReadOptional[BackupRecord](s.record(e.Name()))
 		if err != nil {
 			return nil, err
 		}
@@ -42,9 +42,9 @@ func List(service records.Service) (all []model.StoredBackup, err error) {
 	return all, nil
 }
 
-// Newest returns when the newest backup that meets a package's requirement was written, or the zero time. It needs no
+// NewestBackup returns when the newest backup that meets a package's requirement was written, or the zero time. It needs no
 // root. Earlier releases kept failed backups, so their directories count only if succeeded has them.
-func Newest(service records.Service, succeeded []string) (last time.Time, err error) {
+func NewestBackup(service records.Service, succeeded []string) (last time.Time, err error) {
 	s := store{service}
 	entries, err := os.ReadDir(s.Backups())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -70,7 +70,7 @@ func (s store) counts(name string, succeeded []string) bool {
 	if !ownName.MatchString(name) {
 		return !strings.HasPrefix(name, ".") // an operator's
 	}
-	if r, err := disk.ReadJSON[Record](s.record(name)); err == nil {
+	if r, err := disk.ReadJSON[BackupRecord](s.record(name)); err == nil {
 		return r.Reason != model.BackupForRollback
 	}
 	return slices.Contains(succeeded, s.dir(name))

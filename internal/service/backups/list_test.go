@@ -27,7 +27,7 @@ func TestNewest(t *testing.T) {
 	}
 	want := func(age time.Duration) {
 		t.Helper()
-		if last, err := Newest(s, []string{filepath.Join(dir, good)}); err != nil || now.Sub(last) != age {
+		if last, err := NewestBackup(s, []string{filepath.Join(dir, good)}); err != nil || now.Sub(last) != age {
 			t.Errorf("the last backup is %v old (%v), want %v", now.Sub(last), err, age)
 		}
 	}

@@ -25,9 +25,9 @@ var reasons = []model.BackupReason{
 	model.BackupForUpgrade, model.BackupForOutage, model.BackupForContract, model.BackupForRollback,
 }
 
-// Make runs the backup command of an installed tree. If the manifest has none, it succeeds without a backup.
-// A backup that fails is deleted before Make returns.
-func Make(ctx context.Context, l records.Local, service, image string, reason model.BackupReason) (host.Result, error) {
+// MakeBackup runs the backup command of an installed tree. If the manifest has none, it succeeds without a backup.
+// A backup that fails is deleted before MakeBackup returns.
+func MakeBackup(ctx context.Context, l records.Local, service, image string, reason model.BackupReason) (host.Result, error) {
 	if !slices.Contains(reasons, reason) {
 		return host.Result{}, host.Refused("%.64q is not a reason for a backup: use one of %v", reason, reasons)
 	}
@@ -53,7 +53,7 @@ func Make(ctx context.Context, l records.Local, service, image string, reason mo
 	}
 	defer unlock()
 
-	r := Record{Reason: reason, Time: time.Now().UTC(), Cluster: strings.TrimSpace(runner.ClusterOverride()),
+	r := BackupRecord{Reason: reason, Time: time.Now().UTC(), Cluster: strings.TrimSpace(runner.ClusterOverride()),
 		Version: v.Current.Manifest.Version, Target: t.Manifest.Version}
 	rule := manifest.RollbackOf(model.ServiceBuild{Version: r.Target, Rollback: t.Manifest.Rollback}, r.Version)
 	r.OneWay = rule != model.RollbackAlways
@@ -74,7 +74,7 @@ func Make(ctx context.Context, l records.Local, service, image string, reason mo
 }
 
 // write runs the command in a new directory, and completes and stores the record.
-func (s store) write(ctx context.Context, name string, runner instance.Runner, m manifest.Service, r *Record) error {
+func (s store) write(ctx context.Context, name string, runner instance.Runner, m manifest.Service, r *BackupRecord) error {
 	if err := s.begin(name, runner); err != nil {
 		return fmt.Errorf("backup was not run: create its directory: %w", err)
 	}
@@ -91,7 +91,7 @@ func (s store) write(ctx context.Context, name string, runner instance.Runner, m
 	return nil
 }
 
-// begin makes the mark before the directory, so that Sweep finds whatever a crash leaves behind.
+// begin makes the mark before the directory, so that SweepBackups finds whatever a crash leaves behind.
 func (s store) begin(name string, runner instance.Runner) error {
 	if err := os.WriteFile(s.partial(name), nil, 0o644); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (s store) begin(name string, runner instance.Runner) error {
 }
 
 // finish turns the mark into the record. One sync serves the data and the record, since the service may be down.
-func (s store) finish(name string, r Record) error {
+func (s store) finish(name string, r BackupRecord) error {
 	raw, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func setCommand(h *fakehost.Host, command string) {
 }
 
 func backUp(h *fakehost.Host, reason model.BackupReason) host.Result {
-	return Must(Make(h.Context(), WholeHost, "app", NewImage, reason))
+	return Must(MakeBackup(h.Context(), WholeHost, "app", NewImage, reason))
 }
 
 // left returns the names in the directory of the backups, without the lock.
@@ -49,13 +49,13 @@ func TestMake_Record(t *testing.T) {
 		name := filepath.Base(got.Backup)
 		fakehost.Equal(h, got, host.Result{Backup: got.Backup})
 		fakehost.Equal(h, left(), []string{"." + name + ".json", name})
-		r := Must(disk.ReadJSON[Record](store{FakeApp}.record(name)))
-		fakehost.Equal(h, r, Record{Reason: model.BackupForOutage, Time: r.Time, Size: 5, OneWay: r.OneWay,
+		r := Must(disk.ReadJSON[BackupRecord](store{FakeApp}.record(name)))
+		fakehost.Equal(h, r, BackupRecord{Reason: model.BackupForOutage, Time: r.Time, Size: 5, OneWay: r.OneWay,
 			Version: Must(FakeApp.ReadCurrent()).Manifest.Version,
 			Target:  Must(FakeApp.Tree(NewImage)).Manifest.Version})
-		fakehost.Equal(h, Must(ForUndo(FakeApp, name)), got.Backup)
+		fakehost.Equal(h, Must(BackupForUndo(FakeApp, name)), got.Backup)
 
-		_, err := Make(h.Context(), WholeHost, "app", NewImage, "")
+		_, err := MakeBackup(h.Context(), WholeHost, "app", NewImage, "")
 		h.Fails(err, "not a reason")
 	})
 }
@@ -76,12 +76,12 @@ func TestDelete_OnlyOwnBackups(t *testing.T) {
 		h.Files(store{FakeApp}.dir(earlier) + "/dump=whole")
 		ordinary := filepath.Base(backUp(h, model.BackupForUpgrade).Backup)
 		copied := filepath.Base(backUp(h, model.BackupForRollback).Backup)
-		fakehost.Equal(h, Delete(h.Context(), FakeApp, []string{earlier, ordinary, ordinary}), nil)
-		h.Fails(Delete(h.Context(), FakeApp, []string{copied}), "a rollback's copy")
-		h.Fails(Delete(h.Context(), FakeApp, []string{".."}), "not the name of a backup")
+		fakehost.Equal(h, DeleteBackup(h.Context(), FakeApp, []string{earlier, ordinary, ordinary}), nil)
+		h.Fails(DeleteBackup(h.Context(), FakeApp, []string{copied}), "a rollback's copy")
+		h.Fails(DeleteBackup(h.Context(), FakeApp, []string{".."}), "not the name of a backup")
 		fakehost.Equal(h, left(), []string{"." + copied + ".json", earlier, copied})
 
-		listed := Must(List(FakeApp))
+		listed := Must(ListBackups(FakeApp))
 		fakehost.Equal(h, listed[0].Reason, "")
 		fakehost.Equal(h, listed[1].Reason, model.BackupForRollback)
 		fakehost.Equal(h, listed[0].Time.Year(), 2026)
@@ -103,7 +103,7 @@ func TestMake_FailureLeavesNothing(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(h.Context())
 		cancel()
-		_, err := Make(ctx, WholeHost, "app", NewImage, model.BackupForUpgrade)
+		_, err := MakeBackup(ctx, WholeHost, "app", NewImage, model.BackupForUpgrade)
 		h.Fails(err, "canceled")
 		fakehost.Equal(h, left(), nil)
 	})
@@ -114,14 +114,14 @@ func TestSweep_AfterCrash(t *testing.T) {
 		const cut, earlier = "20270101T000000Z-2", "20260101T000000Z-1"
 		s := store{FakeApp}
 		h.Files(s.partial(cut), s.dir(cut)+"/dump=half", s.dir(earlier)+"/dump=whole")
-		_, err := ForUndo(FakeApp, cut)
+		_, err := BackupForUndo(FakeApp, cut)
 		h.Fails(err, "incomplete")
 
 		unlock := Must(s.lock(h.Context(), 0))
-		fakehost.Equal(h, Sweep(h.Context(), FakeApp), nil)
+		fakehost.Equal(h, SweepBackups(h.Context(), FakeApp), nil)
 		fakehost.Equal(h, len(left()), 3)
 		unlock()
-		fakehost.Equal(h, Sweep(h.Context(), FakeApp), nil)
+		fakehost.Equal(h, SweepBackups(h.Context(), FakeApp), nil)
 		fakehost.Equal(h, left(), []string{earlier})
 	})
 }
@@ -131,12 +131,12 @@ func TestRollbackCopy_ServesNothing(t *testing.T) {
 		FakeAdoption(h)
 		setCommand(h, dump)
 		copied := backUp(h, model.BackupForRollback).Backup
-		_, err := ForUndo(FakeApp, filepath.Base(copied))
+		_, err := BackupForUndo(FakeApp, filepath.Base(copied))
 		h.Fails(err, "a rollback's copy")
-		fakehost.Equal(h, Must(Newest(FakeApp, []string{copied})).IsZero(), true)
+		fakehost.Equal(h, Must(NewestBackup(FakeApp, []string{copied})).IsZero(), true)
 
 		backUp(h, model.BackupForContract)
-		fakehost.Equal(h, Must(Newest(FakeApp, nil)).IsZero(), false)
+		fakehost.Equal(h, Must(NewestBackup(FakeApp, nil)).IsZero(), false)
 	})
 }
 

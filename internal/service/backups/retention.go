@@ -7,11 +7,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kept is the number of a cluster's latest backups that are never deleted.
-const Kept = 10
+// KeptBackups is the number of a cluster's latest backups that are never deleted.
+const KeptBackups = 10
 
-// Cluster holds the observations about the backups of one cluster of a service.
-type Cluster struct {
+// ClusterBackups holds the observations about the backups of one cluster of a service.
+type ClusterBackups struct {
 	Backups  []model.StoredBackup // of the hosts that have answered
 	Versions []string             // that its hosts have now
 	Needed   []string             // the paths that an open upgrade or an outage names
@@ -21,7 +21,7 @@ type Cluster struct {
 }
 
 // Surplus returns the backups that may be deleted. Missing observations never add to them.
-func (c Cluster) Surplus() (surplus []model.StoredBackup) {
+func (c ClusterBackups) Surplus() (surplus []model.StoredBackup) {
 	var counted []model.StoredBackup // newest first
 	for _, b := range c.Backups {
 		// Hosts that share the directory list the same backups.
@@ -34,7 +34,7 @@ func (c Cluster) Surplus() (surplus []model.StoredBackup) {
 	points := c.beforeLatestPoint(counted)
 	for i, b := range counted {
 		kept := slices.Contains(points, b.Path) || slices.Contains(c.Needed, b.Path)
-		if !kept && successors(b, counted[:i]) >= Kept {
+		if !kept && successors(b, counted[:i]) >= KeptBackups {
 			surplus = append(surplus, b)
 		}
 	}
@@ -55,7 +55,7 @@ func successors(b model.StoredBackup, later []model.StoredBackup) (n int) {
 //
 // The cluster's history is too short to tell, so the versions do. A backup precedes a point if its step has no way
 // back, and the cluster next had the step's target. The search ends at a point that all later versions confirm.
-func (c Cluster) beforeLatestPoint(newestFirst []model.StoredBackup) (paths []string) {
+func (c ClusterBackups) beforeLatestPoint(newestFirst []model.StoredBackup) (paths []string) {
 	next := c.Versions                // the versions that were seen next after a backup
 	later := slices.Clone(c.Versions) // all that were seen after it
 	for i, b := range newestFirst {
@@ -78,7 +78,7 @@ func isOneWay(b model.StoredBackup) bool {
 }
 
 // mayBeUnfinished reports whether the step after a backup may yet fail, or be undone.
-func (c Cluster) mayBeUnfinished(b model.StoredBackup) bool {
+func (c ClusterBackups) mayBeUnfinished(b model.StoredBackup) bool {
 	notPassed := func(version string) bool { return !manifest.Lower(b.Target, version) }
 	return c.Unsettled && slices.ContainsFunc(c.Versions, notPassed)
 }

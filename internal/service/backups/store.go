@@ -31,8 +31,8 @@ const (
 // ownName matches the name of a directory that Theseus has made for the backup command.
 var ownName = lazyregexp.New(`^\d{8}T\d{6}Z-\d+$`)
 
-// Record describes a finished backup.
-type Record struct {
+// BackupRecord describes a finished backup.
+type BackupRecord struct {
 	Reason model.BackupReason `json:"reason"`
 	Time   time.Time          `json:"time"` // when the command began
 	Size   int64              `json:"size"`
@@ -69,8 +69,8 @@ func (s store) namesWith(suffix string) (names []string, err error) {
 	return names, err
 }
 
-// ForUndo returns the directory of a backup that an undo may restore.
-func ForUndo(service records.Service, name string) (string, error) {
+// BackupForUndo returns the directory of a backup that an undo may restore.
+func BackupForUndo(service records.Service, name string) (string, error) {
 	s := store{service}
 	if !records.ValidName.MatchString(name) {
 		return "", fmt.Errorf("%.64q is not the name of a backup", name)
@@ -81,7 +81,7 @@ func ForUndo(service records.Service, name string) (string, error) {
 	if disk.Exists(s.partial(name)) {
 		return "", fmt.Errorf("the backup %s is incomplete", s.dir(name))
 	}
-	r, err := disk.ReadOptional[Record](s.record(name))
+	r, err := disk.ReadOptional[BackupRecord](s.record(name))
 	if err != nil {
 		return "", err
 	}

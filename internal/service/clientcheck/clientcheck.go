@@ -12,31 +12,31 @@ import (
 )
 
 const (
-	// Command is the command of a recipe that prints a List as JSON.
-	Command = "clients"
-	// SelectionKey is the environment variable in which Command receives a Selection as JSON.
-	SelectionKey = "THESEUS_CHECKS"
-	// SkipKey is the key of the env file that lists the targets to leave out, or is "all".
-	SkipKey = "SKIP_CLIENT_CHECKS"
+	// CheckCommand is the command of a recipe that prints a CheckList as JSON.
+	CheckCommand = "clients"
+	// CheckSelectionKey is the environment variable in which Command receives a CheckSelection as JSON.
+	CheckSelectionKey = "THESEUS_CHECKS"
+	// CheckSkipKey is the key of the env file that lists the targets to leave out, or is "all".
+	CheckSkipKey = "SKIP_CLIENT_CHECKS"
 	// OwnTest stands among the names of services for the healthy command of host.yaml. No service can have that name.
 	OwnTest = "the host's own test"
-	// Max is the highest number of checks of one instance.
-	Max = 256
+	// MaxChecks is the highest number of checks of one instance.
+	MaxChecks = 256
 )
 
-// Result is the outcome of a check.
-type Result string
+// CheckResult is the outcome of a check.
+type CheckResult string
 
 const (
-	Passed    Result = "passed"
-	Failed    Result = "failed"    // the instance itself does not serve
-	Refused   Result = "refused"   // it rejects the credentials, so further tries could lock the account
-	Unreached Result = "unreached" // the cause may be a server behind the instance
-	Untried   Result = "untried"   // the check cannot run, which says nothing about the instance
+	CheckPassed    CheckResult = "passed"
+	CheckFailed    CheckResult = "failed"    // the instance itself does not serve
+	CheckRefused   CheckResult = "refused"   // it rejects the credentials, so further tries could lock the account
+	CheckUnreached CheckResult = "unreached" // the cause may be a server behind the instance
+	CheckUntried   CheckResult = "untried"   // the check cannot run, which says nothing about the instance
 )
 
-// Failures are the results of a check that has run, and has not passed.
-var Failures = []Result{Failed, Refused, Unreached}
+// CheckFailures are the results of a check that has run, and has not passed.
+var CheckFailures = []CheckResult{CheckFailed, CheckRefused, CheckUnreached}
 
 // The steps in which a client logs in. Journals store these names, so they never change.
 const (
@@ -46,17 +46,17 @@ const (
 )
 
 // IsLogin reports whether a client logs in for the check.
-func (c Check) IsLogin() bool {
+func (c ClientCheck) IsLogin() bool {
 	return c.Step == Login || c.Step == LoginQuery || c.Step == LoginChannel
 }
 
-// Check is one step of a client, with its result.
-type Check struct {
-	Step   string `json:"step"`             // such as "the login"
-	Target string `json:"target,omitempty"` // an address, a URL or a name, without spaces
-	Result Result `json:"result"`
-	Detail string `json:"detail,omitempty"` // the error, or how to allow an untried check
-	Remedy string `json:"remedy,omitempty"` // for a refusal that no update has caused
+// ClientCheck is one step of a client, with its result.
+type ClientCheck struct {
+	Step   string      `json:"step"`             // such as "the login"
+	Target string      `json:"target,omitempty"` // an address, a URL or a name, without spaces
+	Result CheckResult `json:"result"`
+	Detail string      `json:"detail,omitempty"` // the error, or how to allow an untried check
+	Remedy string      `json:"remedy,omitempty"` // for a refusal that no update has caused
 	// Full is set with Unreached if the server has answered that it is full, or limits this client.
 	Full bool `json:"full,omitempty"`
 	// Presumed is set if the check need not be meant to pass. It stops counting once it has failed outside a run.
@@ -72,13 +72,13 @@ type Check struct {
 }
 
 // Name identifies a check within its instance. Journals store it, so steps and targets must not be reworded.
-func (c Check) Name() string { return strings.TrimSuffix(c.Step+" at "+c.Target, " at ") }
+func (c ClientCheck) Name() string { return strings.TrimSuffix(c.Step+" at "+c.Target, " at ") }
 
-func (c Check) String() string {
+func (c ClientCheck) String() string {
 	switch c.Result {
-	case Passed:
+	case CheckPassed:
 		return c.Name() + " works"
-	case Untried:
+	case CheckUntried:
 		return c.Name() + " is not tried: " + c.Detail
 	}
 	if c.Full {
@@ -87,11 +87,11 @@ func (c Check) String() string {
 	return c.Name() + " fails (" + c.Detail + ")"
 }
 
-// List holds checks of one instance.
-type List []Check
+// CheckList holds checks of one instance.
+type CheckList []ClientCheck
 
 // Where returns the checks for which keep is true.
-func (l List) Where(keep func(Check) bool) (some List) {
+func (l CheckList) Where(keep func(ClientCheck) bool) (some CheckList) {
 	for _, c := range l {
 		if keep(c) {
 			some = append(some, c)
@@ -101,33 +101,33 @@ func (l List) Where(keep func(Check) bool) (some List) {
 }
 
 // With returns the checks that have one of these results.
-func (l List) With(results ...Result) List {
-	return l.Where(func(c Check) bool { return slices.Contains(results, c.Result) })
+func (l CheckList) With(results ...CheckResult) CheckList {
+	return l.Where(func(c ClientCheck) bool { return slices.Contains(results, c.Result) })
 }
 
 // Full returns the checks that a full or limited server has turned away.
-func (l List) Full() List { return l.Where(func(c Check) bool { return c.Full }) }
+func (l CheckList) Full() CheckList { return l.Where(func(c ClientCheck) bool { return c.Full }) }
 
 // Has reports whether l has a check with the name of c.
-func (l List) Has(c Check) bool {
-	return slices.ContainsFunc(l, func(other Check) bool { return other.Name() == c.Name() })
+func (l CheckList) Has(c ClientCheck) bool {
+	return slices.ContainsFunc(l, func(other ClientCheck) bool { return other.Name() == c.Name() })
 }
 
 // HasStep reports whether l has the step of c at any target.
-func (l List) HasStep(c Check) bool {
-	return slices.ContainsFunc(l, func(other Check) bool { return other.Step == c.Step })
+func (l CheckList) HasStep(c ClientCheck) bool {
+	return slices.ContainsFunc(l, func(other ClientCheck) bool { return other.Step == c.Step })
 }
 
 // Without returns the checks whose names are not in others.
-func (l List) Without(others List) List {
-	return l.Where(func(c Check) bool { return !others.Has(c) })
+func (l CheckList) Without(others CheckList) CheckList {
+	return l.Where(func(c ClientCheck) bool { return !others.Has(c) })
 }
 
 // Union returns l, and the checks that only others has.
-func (l List) Union(others List) List { return slices.Concat(l, others.Without(l)) }
+func (l CheckList) Union(others CheckList) CheckList { return slices.Concat(l, others.Without(l)) }
 
 // Names returns the name of each check.
-func (l List) Names() (names []string) {
+func (l CheckList) Names() (names []string) {
 	for _, c := range l {
 		names = append(names, c.Name())
 	}
@@ -135,7 +135,7 @@ func (l List) Names() (names []string) {
 }
 
 // String describes the first check, and counts the others.
-func (l List) String() string {
+func (l CheckList) String() string {
 	var all []string
 	for _, c := range l {
 		all = append(all, c.String())
@@ -143,30 +143,30 @@ func (l List) String() string {
 	return natural.List(all, 1)
 }
 
-// Selection names the checks to run. The zero Selection is all of them.
-type Selection struct {
+// CheckSelection names the checks to run. The zero CheckSelection is all of them.
+type CheckSelection struct {
 	Only   []string `json:"only,omitempty"`
 	Except []string `json:"except,omitempty"`
 }
 
 // Includes reports whether a check is to run.
-func (s Selection) Includes(c Check) bool {
+func (s CheckSelection) Includes(c ClientCheck) bool {
 	if slices.Contains(s.Except, c.Name()) {
 		return false
 	}
 	return len(s.Only) == 0 || slices.Contains(s.Only, c.Name())
 }
 
-// Report is the answer of a host.
-type Report struct {
-	Checks  List   `json:"checks,omitempty"`
-	Unknown string `json:"unknown,omitempty"` // why no check has run
+// CheckReport is the answer of a host.
+type CheckReport struct {
+	Checks  CheckList `json:"checks,omitempty"`
+	Unknown string    `json:"unknown,omitempty"` // why no check has run
 	// Unsupported is set with Unknown if another try cannot help, as with an older release.
 	Unsupported bool `json:"unsupported,omitempty"`
 }
 
-// Few shortens a list of notes for a summary.
-func Few(notes []string) []string {
+// FewNotes shortens a list of notes for a summary.
+func FewNotes(notes []string) []string {
 	const limit = 4
 	if len(notes) <= limit+1 {
 		return notes
@@ -175,14 +175,14 @@ func Few(notes []string) []string {
 }
 
 // Notes describes the steps that an update could break unnoticed, each with its remedy.
-func (r Report) Notes() (notes []string) {
+func (r CheckReport) Notes() (notes []string) {
 	if r.Unknown != "" {
 		return []string{"no client check can run: " + r.Unknown}
 	}
 	for _, c := range r.Checks {
 		switch {
-		case c.Optional, c.Result == Passed:
-		case c.Result == Untried:
+		case c.Optional, c.Result == CheckPassed:
+		case c.Result == CheckUntried:
 			notes = append(notes, c.String())
 		default:
 			notes = append(notes, strings.TrimSuffix(c.Name()+" does not count, because it has failed: "+c.Detail+"; "+c.Remedy, "; "))

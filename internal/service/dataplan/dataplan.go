@@ -99,9 +99,9 @@ func Unplaced(up *model.Upgrade, service string, members map[string]model.Member
 	return ids
 }
 
-// Job returns the work of a migration in the clusters where it may run now, and the names of the run's other clusters.
+// MigrationJob returns the work of a migration in the clusters where it may run now, and the names of the run's other clusters.
 // The job is nil if there is no such cluster.
-func Job(up *model.Upgrade, m model.Migration, members map[string]model.Member,
+func MigrationJob(up *model.Upgrade, m model.Migration, members map[string]model.Member,
 	owed []model.OwedMigration) (job *model.ServiceJob, deferred []string) {
 	var ready []model.MigrationTarget
 	for _, c := range Clusters(up, m.Service, members) {
@@ -130,22 +130,22 @@ func owesEarlier(a model.Archive, m model.Migration, cluster string, owed []mode
 	earlier := a.Migrations[:at]
 	return slices.ContainsFunc(owed, func(o model.OwedMigration) bool {
 		sameData := o.Cluster == cluster || o.Service != m.Service
-		return sameData && Declares(model.Archive{Migrations: earlier}, o)
+		return sameData && ContinuesOwed(model.Archive{Migrations: earlier}, o)
 	})
 }
 
-// Declares reports whether a package continues an owed migration.
-func Declares(a model.Archive, o model.OwedMigration) bool {
+// ContinuesOwed reports whether a package continues an owed migration.
+func ContinuesOwed(a model.Archive, o model.OwedMigration) bool {
 	m := a.Migration(o.Name)
 	return m != nil && m.Service == o.Service
 }
 
-// Dropped returns the owed migrations that an upgrade would leave behind: they are of its services, and not of a
+// DroppedMigrations returns the owed migrations that an upgrade would leave behind: they are of its services, and not of a
 // cluster outside the run, and its package does not declare them.
-func Dropped(up *model.Upgrade, members map[string]model.Member,
+func DroppedMigrations(up *model.Upgrade, members map[string]model.Member,
 	owed []model.OwedMigration) (all []model.OwedMigration) {
 	for _, o := range owed {
-		if up.Archive.Build(o.Service) == nil || Declares(up.Archive, o) {
+		if up.Archive.Build(o.Service) == nil || ContinuesOwed(up.Archive, o) {
 			continue
 		}
 		outside := func(c Cluster) bool { return c.Cluster == o.Cluster && !c.InRun }
@@ -156,8 +156,8 @@ func Dropped(up *model.Upgrade, members map[string]model.Member,
 	return all
 }
 
-// Exists reports whether a service has a cluster of that name.
-func Exists(service, cluster string, members map[string]model.Member) bool {
+// HasCluster reports whether a service has a cluster of that name.
+func HasCluster(service, cluster string, members map[string]model.Member) bool {
 	return slices.ContainsFunc(groupsOf(service, members), func(g lease.Group) bool { return g.Cluster == cluster })
 }
 
@@ -171,8 +171,8 @@ func Lagging(j model.ServiceJob, cluster string, members map[string]model.Member
 	return ids
 }
 
-// Place names the data of a cluster in a message.
-func Place(service, cluster string) string {
+// DataPlace names the data of a cluster in a message.
+func DataPlace(service, cluster string) string {
 	if cluster == "" {
 		return service
 	}

@@ -56,7 +56,7 @@ func checkDebs(ctx context.Context, s records.Service, next manifest.Debs) error
 	if err != nil {
 		return err
 	}
-	system := distro.System{Root: s.Root}
+	system := distro.Distro{Root: s.Root}
 	if !system.Dpkg() {
 		return refuseOlder(next.Own, v.Current.Debs.Own)
 	}
@@ -80,7 +80,7 @@ func checkDebs(ctx context.Context, s records.Service, next manifest.Debs) error
 
 // CheckRelations refuses packages whose relationships the host does not meet, for a service that has no tree yet.
 func CheckRelations(ctx context.Context, s records.Service, next manifest.Debs) error {
-	system := distro.System{Root: s.Root}
+	system := distro.Distro{Root: s.Root}
 	if len(next.Own) == 0 || !system.Dpkg() {
 		return nil
 	}

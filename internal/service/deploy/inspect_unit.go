@@ -75,7 +75,7 @@ func inspectUnit(ctx context.Context, s records.Service, in *host.Inspection, cu
 // addLeftBehind finds code that the service has loaded, and that belongs to a Debian package of the next tree
 // but is not adopted. That code would stay old after the upgrade, because the package is on hold in apt.
 func addLeftBehind(ctx context.Context, p instance.Prover, in *host.Inspection, pids []int, next records.Tree) error {
-	system, loaded := distro.System{Root: p.Root}, map[string]bool{}
+	system, loaded := distro.Distro{Root: p.Root}, map[string]bool{}
 	if next.Baseline || !system.Dpkg() {
 		return nil
 	}

@@ -33,7 +33,7 @@ func Leftovers(s records.Service, paths []string) map[string]time.Time {
 // DropLeftovers deletes the files that were set aside, and returns those that have to stay.
 func DropLeftovers(s records.Service, paths []string) (kept []string) {
 	for file, since := range Leftovers(s, paths) {
-		if writtenSince(file, since) || hazard.Used(disk.RealPlace(file)) || os.RemoveAll(file) != nil {
+		if writtenSince(file, since) || hazard.InUse(disk.RealPlace(file)) || os.RemoveAll(file) != nil {
 			kept = append(kept, file)
 		}
 	}

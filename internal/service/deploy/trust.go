@@ -14,18 +14,18 @@ import (
 
 // TrustedKeys returns a service's keys after applying the stored and the offered key lists. changed is true if an
 // offered list made a difference.
-func TrustedKeys(s records.Service, a records.Adoption, offered []model.KeyList) (p keylist.Pinned, changed bool, err error) {
+func TrustedKeys(s records.Service, a records.Adoption, offered []model.KeyList) (p keylist.PinnedKeys, changed bool, err error) {
 	stored, err := disk.ReadOptional[[]model.KeyList](s.File(records.KeyListsFile))
 	if err != nil {
 		return p, false, err
 	}
-	p, err = keylist.Pin(a.Keys, a.OwnKeys, slices.Concat(stored, offered))
+	p, err = keylist.PinKeys(a.Keys, a.OwnKeys, slices.Concat(stored, offered))
 	return p, !slices.Equal(p.Lists, stored), err
 }
 
 // follow is like keys, and also stores the lists, so that a caller cannot undo a revocation by omitting its
 // list. It needs the install lock.
-func follow(s records.Service, a records.Adoption, offered []model.KeyList) (keylist.Pinned, error) {
+func follow(s records.Service, a records.Adoption, offered []model.KeyList) (keylist.PinnedKeys, error) {
 	p, changed, err := TrustedKeys(s, a, offered)
 	if err == nil && changed {
 		err = disk.WriteJSON(s.File(records.KeyListsFile), p.Lists)

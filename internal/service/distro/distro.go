@@ -17,10 +17,10 @@ import (
 	"github.com/theseusd/theseus/internal/service/tree"
 )
 
-// System is the package manager of the host whose files are below Root; "" is the real root.
-type System struct{ Root string }
+// Distro is the package manager of the host whose files are below Root; "" is the real root.
+type Distro struct{ Root string }
 
-func (s System) has(program string, databases ...string) bool {
+func (s Distro) has(program string, databases ...string) bool {
 	_, err := exec.LookPath(program)
 	return err == nil && slices.ContainsFunc(databases, func(path string) bool {
 		_, err := os.Stat(s.Root + path)
@@ -29,9 +29,9 @@ func (s System) has(program string, databases ...string) bool {
 }
 
 // Dpkg reports whether dpkg manages the host. Only dpkg's packages can be put on hold.
-func (s System) Dpkg() bool { return s.has("dpkg-query", "/var/lib/dpkg/status") }
+func (s Distro) Dpkg() bool { return s.has("dpkg-query", "/var/lib/dpkg/status") }
 
-func (s System) rpm() bool { return s.has("rpm", "/var/lib/rpm", "/usr/lib/sysimage/rpm") }
+func (s Distro) rpm() bool { return s.has("rpm", "/var/lib/rpm", "/usr/lib/sysimage/rpm") }
 
 func run(ctx context.Context, stdin, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
@@ -47,7 +47,7 @@ func run(ctx context.Context, stdin, program string, args ...string) (string, er
 	return string(out), err
 }
 
-func (s System) query(ctx context.Context, args ...string) (string, error) {
+func (s Distro) query(ctx context.Context, args ...string) (string, error) {
 	out, err := run(ctx, "", "dpkg-query", append([]string{"--admindir=" + s.Root + "/var/lib/dpkg"}, args...)...)
 	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == 1 {
 		err = nil // one of the patterns matched nothing
@@ -57,7 +57,7 @@ func (s System) query(ctx context.Context, args ...string) (string, error) {
 
 // Owners returns, for each package, the host paths of its files and links at or below paths. The
 // target of an adopted link counts as that link.
-func (s System) Owners(ctx context.Context, paths []string) (map[string][]string, error) {
+func (s Distro) Owners(ctx context.Context, paths []string) (map[string][]string, error) {
 	names := s.names(paths)
 	listed, err := s.list(ctx, names)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s System) Owners(ctx context.Context, paths []string) (map[string][]string
 // name is a path under which the package manager may know an adopted path.
 type name struct{ path, alias string }
 
-func (s System) names(paths []string) (all []name) {
+func (s Distro) names(paths []string) (all []name) {
 	root, _ := filepath.EvalSymlinks(s.Root + "/")
 	for _, path := range paths {
 		aliases := []string{path}
@@ -113,7 +113,7 @@ func sameFile(a, b string) bool {
 }
 
 // list returns lines of "package: file" that include all files at or below the names.
-func (s System) list(ctx context.Context, names []name) (string, error) {
+func (s Distro) list(ctx context.Context, names []name) (string, error) {
 	switch {
 	case s.Dpkg():
 		args := []string{"--search", "--"}
@@ -129,14 +129,14 @@ func (s System) list(ctx context.Context, names []name) (string, error) {
 }
 
 // Hold is like apt-mark hold, for the dpkg below Root.
-func (s System) Hold(ctx context.Context, names []string) error { return s.mark(ctx, names, "hold") }
+func (s Distro) Hold(ctx context.Context, names []string) error { return s.mark(ctx, names, "hold") }
 
 // Unhold is like apt-mark unhold.
-func (s System) Unhold(ctx context.Context, names []string) error {
+func (s Distro) Unhold(ctx context.Context, names []string) error {
 	return s.mark(ctx, names, "install")
 }
 
-func (s System) mark(ctx context.Context, names []string, want string) error {
+func (s Distro) mark(ctx context.Context, names []string, want string) error {
 	if len(names) == 0 {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/internal/os/deb"
 )
 
-// Package is a package in dpkg's database.
-type Package struct {
+// DistroPackage is a package in dpkg's database.
+type DistroPackage struct {
 	deb.Package
 	Held bool
 }
@@ -24,7 +24,7 @@ const paragraph = `${db:Status-Want} ${db:Status-Status}\nPackage: ${Package}\nV
 	`Multi-Arch: ${Multi-Arch}\nSource: ${Source}\nBreaks: ${Breaks}\nProvides: ${Provides}\n\n`
 
 // show calls each for every named package, or for all packages if there are no names.
-func (s System) show(ctx context.Context, each func(p Package, state string), names ...string) error {
+func (s Distro) show(ctx context.Context, each func(p DistroPackage, state string), names ...string) error {
 	out, err := s.query(ctx, append([]string{"--show", "--showformat=" + paragraph, "--"}, names...)...)
 	for text := range strings.SplitSeq(out, "\n\n") {
 		status, control, found := strings.Cut(text, "\n")
@@ -32,7 +32,7 @@ func (s System) show(ctx context.Context, each func(p Package, state string), na
 			break
 		}
 		want, state, _ := strings.Cut(status, " ")
-		p := Package{Held: want == "hold"}
+		p := DistroPackage{Held: want == "hold"}
 		if p.Package, err = deb.ParseControl([]byte(control)); err == nil {
 			each(p, state)
 		}
@@ -41,14 +41,14 @@ func (s System) show(ctx context.Context, each func(p Package, state string), na
 }
 
 // Package describes one of dpkg's packages. The version is "" if dpkg does not know it.
-func (s System) Package(ctx context.Context, name string) (found Package, err error) {
-	err = s.show(ctx, func(p Package, _ string) { found = p }, name)
+func (s Distro) Package(ctx context.Context, name string) (found DistroPackage, err error) {
+	err = s.show(ctx, func(p DistroPackage, _ string) { found = p }, name)
 	return found, err
 }
 
 // Installed returns the packages that can meet a dependency, which excludes removed and unconfigured ones.
-func (s System) Installed(ctx context.Context) (all []deb.Package, err error) {
-	err = s.show(ctx, func(p Package, state string) {
+func (s Distro) Installed(ctx context.Context) (all []deb.Package, err error) {
+	err = s.show(ctx, func(p DistroPackage, state string) {
 		if state == "installed" || strings.HasPrefix(state, "triggers-") {
 			all = append(all, p.Package)
 		}
@@ -58,7 +58,7 @@ func (s System) Installed(ctx context.Context) (all []deb.Package, err error) {
 
 // Files returns the paths of the installed package with the same name as p, or none if there is no such
 // package.
-func (s System) Files(ctx context.Context, p deb.Package) ([]string, error) {
+func (s Distro) Files(ctx context.Context, p deb.Package) ([]string, error) {
 	name := p.Name
 	if p.MultiArch == "same" { // dpkg may have several packages of that name installed
 		name += ":" + p.Arch
@@ -67,12 +67,12 @@ func (s System) Files(ctx context.Context, p deb.Package) ([]string, error) {
 	return strings.FieldsFunc(listed, func(r rune) bool { return r == '\n' }), err
 }
 
-// Sums is a set of MD5 sums, which dpkg keeps of the files that it installed.
-type Sums map[string]bool
+// DistroSums is a set of MD5 sums, which dpkg keeps of the files that it installed.
+type DistroSums map[string]bool
 
 // Sums returns the checksums of the files of the named packages. A package without checksums is skipped.
-func (s System) Sums(ctx context.Context, names []string) (Sums, error) {
-	sums := Sums{}
+func (s Distro) Sums(ctx context.Context, names []string) (DistroSums, error) {
+	sums := DistroSums{}
 	for _, name := range names {
 		file, err := s.query(ctx, "--control-path", "--", name, "md5sums")
 		if err != nil {
@@ -95,7 +95,7 @@ func (s System) Sums(ctx context.Context, names []string) (Sums, error) {
 
 // Cover reports whether the sums include every one of the files. It compares only contents, because an
 // adopted link has become a copy of its target, which may belong to another package.
-func (sums Sums) Cover(dir string, paths []string) bool {
+func (sums DistroSums) Cover(dir string, paths []string) bool {
 	return !slices.ContainsFunc(paths, func(path string) bool {
 		if _, err := os.Readlink(dir + path); err == nil {
 			return false

@@ -24,7 +24,7 @@ type profile struct {
 var profileHead = lazyregexp.New(`(?m)^[ \t]*(?:profile[ \t]+"?([^\s"]+)"?(?:[ \t]+"?([/@][^\s"]+)"?)?|"?(/[^\s"]+)"?)(?:[ \t]+\w*[ \t]*=?[ \t]*\(.*\))?[ \t]*\{[ \t]*(?:#.*)?$`)
 
 // profiles returns the profiles in /etc/apparmor.d that are not disabled.
-func (s Service) profiles() (all []profile) {
+func (s Adoptee) profiles() (all []profile) {
 	dir := s.Root + "/etc/apparmor.d/"
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
@@ -54,7 +54,7 @@ func glob(text string) *regexp.Regexp {
 }
 
 // label returns the name of the profile that confines a process.
-func (s Service) label(pid int) string {
+func (s Adoptee) label(pid int) string {
 	raw, _ := os.ReadFile(s.Root + procFile(pid, "attr/apparmor/current"))
 	name, _, _ := strings.Cut(strings.TrimSpace(string(raw)), " (")
 	return name
@@ -62,7 +62,7 @@ func (s Service) label(pid int) string {
 
 // confinement finds the programs whose AppArmor profile would no longer apply, or would deny their new path.
 // If AppArmor is disabled, it returns warnings instead of findings.
-func (s Service) confinement(p place, profiles []profile, uses []use) (found []finding, warnings []string) {
+func (s Adoptee) confinement(p place, profiles []profile, uses []use) (found []finding, warnings []string) {
 	root, _ := filepath.EvalSymlinks(s.Root + "/")
 	enabled := strings.HasPrefix(head(s.Root+"/sys/module/apparmor/parameters/enabled", 1), "Y")
 	for _, profile := range profiles {

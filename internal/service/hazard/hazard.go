@@ -17,8 +17,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Service is a service that is about to be adopted.
-type Service struct {
+// Adoptee is a service that is about to be adopted.
+type Adoptee struct {
 	Root  string   // the prefix of every host path; "" for none
 	Trees string   // the host path of the directory of its trees
 	Paths []string // the host paths that are to be copied or replaced
@@ -47,7 +47,7 @@ type place struct {
 	order []string               // the keys of files, a directory before its entries
 }
 
-func (s Service) place(path string) (p place, err error) {
+func (s Adoptee) place(path string) (p place, err error) {
 	p = place{path: path, files: map[string]fs.FileInfo{}}
 	if p.real, err = filepath.EvalSymlinks(s.Root + path); err != nil {
 		return p, err
@@ -68,7 +68,7 @@ func (p place) file(path string) string { return p.real + path[len(p.path):] }
 
 // Check returns a model.Refused that names the first hazard and the paths to adopt instead. The notes
 // describe minor hazards.
-func (s Service) Check() (notes []string, err error) {
+func (s Adoptee) Check() (notes []string, err error) {
 	var places []place
 	for _, path := range s.Paths {
 		if err := s.checkLibrary(path); err != nil {
@@ -106,7 +106,7 @@ func (s Service) Check() (notes []string, err error) {
 }
 
 // CheckNew is Check for paths that hold no files yet. Only the unit's settings can be in their way.
-func (s Service) CheckNew() error {
+func (s Adoptee) CheckNew() error {
 	for _, path := range s.Paths {
 		p := place{path: path, real: s.Root + path}
 		if found := s.inUnit(p); len(found) > 0 {
@@ -116,7 +116,7 @@ func (s Service) CheckNew() error {
 	return nil
 }
 
-func (s Service) refusal(p place, found []finding) error {
+func (s Adoptee) refusal(p place, found []finding) error {
 	f := found[0]
 	text := fmt.Sprintf("%s cannot be adopted, because %s %s: ", s.Root+p.path, s.Root+f.path, f.why)
 	if f.path == p.path {
@@ -139,7 +139,7 @@ func (s Service) refusal(p place, found []finding) error {
 
 // safePaths returns the topmost paths within p that can be adopted instead: those that are in the package and
 // contain neither a finding nor configuration.
-func (s Service) safePaths(p place, found []finding) (safe []string) {
+func (s Adoptee) safePaths(p place, found []finding) (safe []string) {
 	for _, path := range p.order {
 		_, packaged := s.Package[path]
 		if !packaged || p.files[path].Mode()&fs.ModeSymlink != 0 || isConfiguration(path) ||

@@ -11,11 +11,11 @@ import (
 )
 
 // installed returns a service whose directory /opt/app has bin/app and spare, like its package.
-func installed(t *testing.T) Service {
+func installed(t *testing.T) Adoptee {
 	if os.Geteuid() == 65534 {
 		t.Skip("needs another user than nobody, who plays the service")
 	}
-	s := Service{Root: t.TempDir(), Trees: "/usr/lib/theseus-services/app", Paths: []string{"/opt/app"}, User: "nobody",
+	s := Adoptee{Root: t.TempDir(), Trees: "/usr/lib/theseus-services/app", Paths: []string{"/opt/app"}, User: "nobody",
 		Package: Contents{"/opt/app": {}, "/opt/app/bin": {}, "/opt/app/bin/app": {}, "/opt/app/spare": {}}}
 	setup := exec.Command("sh", "-c", `umask 022; mkdir -p opt/app/bin opt/app/spare mnt; echo '#!/bin/sh' > opt/app/bin/app; chmod +x opt/app/bin/app`)
 	if setup.Dir = s.Root; setup.Run() != nil {
@@ -25,7 +25,7 @@ func installed(t *testing.T) Service {
 }
 
 // want checks for a refusal that contains text. An empty text expects no refusal.
-func want(t *testing.T, s Service, text string) {
+func want(t *testing.T, s Adoptee, text string) {
 	t.Helper()
 	if _, err := s.Check(); text == "" && err != nil || text != "" && (model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), text)) {
 		t.Errorf("got %v, want %q", err, text)

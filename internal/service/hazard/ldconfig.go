@@ -16,7 +16,7 @@ var sonameLink = lazyregexp.New(`^(/usr(/local)?)?/lib(32|64)?(/[^/]+-linux-[^/]
 // checkLibrary refuses to adopt a library under any name other than that of its installed file. ldconfig runs
 // during most package installations and points the soname link at the newest file name. After a rollback,
 // that link would dangle.
-func (s Service) checkLibrary(path string) error {
+func (s Adoptee) checkLibrary(path string) error {
 	link := sonameLink.FindString(path)
 	target, err := os.Readlink(s.Root + link)
 	if link == "" || err != nil || strings.Contains(target, "/") {

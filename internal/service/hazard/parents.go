@@ -19,7 +19,7 @@ var isNative = pattern(`\.(so(\.[0-9.]+)?|a|bc|node)$`)
 // writableParent finds a directory above an adopted path that the service may write in. Interpreted code
 // commonly derives such a directory from its own real path, so that case is a finding. Native programs seldom
 // do, so they get only a warning.
-func (s Service) writableParent(p place, written map[string]proc.Use) (found []finding, warnings []string) {
+func (s Adoptee) writableParent(p place, written map[string]proc.Use) (found []finding, warnings []string) {
 	for dir := filepath.Dir(p.path); dir != "/" && !s.AllowWritableParent; dir = filepath.Dir(dir) {
 		sign := s.writeSign(s.Root+dir, written)
 		if sign == "" {
@@ -36,7 +36,7 @@ func (s Service) writableParent(p place, written map[string]proc.Use) (found []f
 }
 
 // writeSign returns evidence that the service writes in a directory, or "".
-func (s Service) writeSign(dir string, written map[string]proc.Use) string {
+func (s Adoptee) writeSign(dir string, written map[string]proc.Use) string {
 	real, _ := filepath.EvalSymlinks(dir)
 	info, err := os.Stat(real)
 	if err != nil || info.Mode()&fs.ModeSticky != 0 { // a shared directory such as /tmp
@@ -57,7 +57,7 @@ func (s Service) writeSign(dir string, written map[string]proc.Use) string {
 
 // writtenDirs returns, by directory, a file that a process of the service has open for writing. If the
 // service has no unit, its processes are those that use an adopted path.
-func (s Service) writtenDirs(uses map[string][]use) map[string]proc.Use {
+func (s Adoptee) writtenDirs(uses map[string][]use) map[string]proc.Use {
 	pids := slices.Clone(s.Unit.Processes)
 	for _, all := range uses {
 		for _, u := range all {

@@ -119,19 +119,19 @@ func inUse(uses []use) (found []finding) {
 	return found
 }
 
-// Writer describes a file at or below the path real that a process has open for writing, or uses as its
+// WriterOf describes a file at or below the path real that a process has open for writing, or uses as its
 // working directory. It returns "" if there is none.
-func Writer(real string) (string, error) {
-	p, err := Service{}.place(real)
+func WriterOf(real string) (string, error) {
+	p, err := Adoptee{}.place(real)
 	if found := inUse(usesOf([]place{p})[real]); err == nil && len(found) > 0 {
 		return found[0].path + " " + found[0].why, nil
 	}
 	return "", err
 }
 
-// Used reports whether a process uses a file at or below the given real path. It also reports true if the
+// InUse reports whether a process uses a file at or below the given real path. It also reports true if the
 // check fails.
-func Used(real string) bool {
-	p, err := Service{}.place(real)
+func InUse(real string) bool {
+	p, err := Adoptee{}.place(real)
 	return err != nil || len(usesOf([]place{p})) > 0
 }

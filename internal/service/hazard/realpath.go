@@ -13,7 +13,7 @@ import (
 // realPath reports an adopted link to a program in another directory, if that program may locate its files
 // relative to its real path. In a tree, a copy of the program replaces the link, so those files would no
 // longer be next to it.
-func (s Service) realPath(p place) []finding {
+func (s Adoptee) realPath(p place) []finding {
 	root, _ := filepath.EvalSymlinks(s.Root + "/")
 	beside, _ := filepath.EvalSymlinks(filepath.Dir(s.Root + p.path))
 	trees, _ := filepath.EvalSymlinks(s.Root + s.Trees)

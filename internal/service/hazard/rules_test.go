@@ -16,7 +16,7 @@ import (
 )
 
 // fakeService installs the native program /opt/app/bin/app. Its package also has the given files, all empty.
-func fakeService(h *fakehost.Host, packaged ...string) Service {
+func fakeService(h *fakehost.Host, packaged ...string) Adoptee {
 	h.Files("/opt/app/bin/app*=\x7fELF")
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
@@ -25,7 +25,7 @@ func fakeService(h *fakehost.Host, packaged ...string) Service {
 	}
 	contents, err := ReadContents(&archive)
 	h.Check(err)
-	return Service{Trees: "/usr/lib/theseus-services/app", Paths: []string{"/opt/app"}, User: "nobody", Package: contents}
+	return Adoptee{Trees: "/usr/lib/theseus-services/app", Paths: []string{"/opt/app"}, User: "nobody", Package: contents}
 }
 
 func TestCheck_DataAndConfiguration(t *testing.T) {
@@ -109,10 +109,10 @@ func TestWriter_AndUsed(t *testing.T) {
 			writer  string
 		}{{}, {fakehost.Process{Exe: "/opt/app/bin/app"}, true, ""}, {fakehost.Process{Writes: "/opt/app/log"}, true, "/opt/app/log is open"}} {
 			h.Process(step.process)
-			writer, err := Writer("/opt/app")
+			writer, err := WriterOf("/opt/app")
 			h.Check(err)
 			h.Says(writer, step.writer)
-			fakehost.Equal(h, Used("/opt/app"), step.used)
+			fakehost.Equal(h, InUse("/opt/app"), step.used)
 		}
 	})
 }
@@ -132,7 +132,7 @@ func TestCheck_AdoptedLink(t *testing.T) {
 		"program with origin":   {"/srv/bin/app", "\x7fELF $ORIGIN", "", true},
 	}, func(h *fakehost.Host, c testCase) {
 		h.Files(c.target+"*="+c.content, c.neighbour, "/usr/bin/app -> "+c.target, "/trees/")
-		_, err := Service{Trees: "/trees", Paths: []string{"/usr/bin/app"}}.Check()
+		_, err := Adoptee{Trees: "/trees", Paths: []string{"/usr/bin/app"}}.Check()
 		h.Fails(err, map[bool]string{true: "name " + c.target + " instead"}[c.refused])
 	})
 }
@@ -197,7 +197,7 @@ func TestRefusal_AdvisesMoveOfOutermostFinding(t *testing.T) {
 		{[]finding{{path: "/a"}}, ""},
 		{[]finding{{path: "/a/b", shallow: true}}, ""},
 	} {
-		_, advice, _ := strings.Cut(Service{}.refusal(place{path: "/a"}, c.found).Error(), ", move ")
+		_, advice, _ := strings.Cut(Adoptee{}.refusal(place{path: "/a"}, c.found).Error(), ", move ")
 		if got, _, _ := strings.Cut(advice, " "); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
@@ -209,7 +209,7 @@ func TestInUnit_EntriesOfDirectoryMayMove(t *testing.T) {
 		setting, path string
 		shallow       bool
 	}{{"WorkingDirectory", "/none/a", true}, {"ReadWritePaths", "/none", true}, {"ReadWritePaths", "/none/a", false}} {
-		s := Service{Trees: "/trees", Unit: Unit{Settings: map[string][]string{c.setting: {c.path}}}}
+		s := Adoptee{Trees: "/trees", Unit: Unit{Settings: map[string][]string{c.setting: {c.path}}}}
 		if got := s.inUnit(place{path: "/none", real: "/none"}); len(got) != 1 || got[0].shallow != c.shallow {
 			t.Errorf("%+v: got %+v", c, got)
 		}

@@ -43,9 +43,9 @@ func NamesState(path string) bool {
 // installTime is the longest time that one installation is assumed to take to write its files.
 const installTime = 10 * time.Minute
 
-// survey holds the facts about a whole directory that the rules need.
-type survey struct {
-	Service
+// hazardSurvey holds the facts about a whole directory that the rules need.
+type hazardSurvey struct {
+	Adoptee
 	place
 	code      map[string]bool // programs and the distribution's files, and the directories above them
 	shipped   map[string]bool // the keys of the map code that the package or the distribution provides
@@ -55,8 +55,8 @@ type survey struct {
 	writable  func(fs.FileInfo) bool
 }
 
-func (s Service) survey(p place, uses []use) survey {
-	v := survey{Service: s, place: p, code: map[string]bool{}, shipped: map[string]bool{}, filled: map[string]bool{}, named: map[string]int{}, writable: writableBy(s.User)}
+func (s Adoptee) survey(p place, uses []use) hazardSurvey {
+	v := hazardSurvey{Adoptee: s, place: p, code: map[string]bool{}, shipped: map[string]bool{}, filled: map[string]bool{}, named: map[string]int{}, writable: writableBy(s.User)}
 	for path, info := range p.files {
 		v.filled[filepath.Dir(path)] = true
 		_, packaged := s.Package[path]
@@ -77,7 +77,7 @@ func (s Service) survey(p place, uses []use) survey {
 }
 
 // state finds the data, logs and configuration in an adopted directory.
-func (s Service) state(p place, uses []use) (found []finding) {
+func (s Adoptee) state(p place, uses []use) (found []finding) {
 	v := s.survey(p, uses)
 	for _, path := range p.order[1:] {
 		if len(found) > 0 && tree.Within(path, found[len(found)-1].path) {
@@ -91,7 +91,7 @@ func (s Service) state(p place, uses []use) (found []finding) {
 }
 
 // judge returns why a file looks specific to this host, or "".
-func (v survey) judge(path string) string {
+func (v hazardSurvey) judge(path string) string {
 	entry, _, _ := strings.Cut(path[len(v.path)+1:], "/")
 	info, top := v.files[path], v.path+"/"+entry
 	_, packaged := v.Package[path]
@@ -114,7 +114,7 @@ func (v survey) judge(path string) string {
 
 // judgeLacking is like judge, for a file that is not in the package. top is the direct child of the adopted
 // directory that contains the file.
-func (v survey) judgeLacking(path, top string, info fs.FileInfo) string {
+func (v hazardSurvey) judgeLacking(path, top string, info fs.FileInfo) string {
 	const lacking = " and is not in the package, so an upgrade would remove it (if it is part of the installed version, adopt with a package that has it)"
 	switch {
 	case v.named[path] != 0:
@@ -175,7 +175,7 @@ func writableBy(name string) func(fs.FileInfo) bool {
 }
 
 // dropped returns a note on the files that an upgrade to the package would remove.
-func (s Service) dropped(p place) []string {
+func (s Adoptee) dropped(p place) []string {
 	var lacking []string
 	for _, path := range p.order {
 		if _, packaged := s.Package[path]; !packaged && !s.Distributed[path] && p.files[path].Mode().IsRegular() {

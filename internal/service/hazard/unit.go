@@ -45,7 +45,7 @@ func (u Unit) covers(file string, settings ...string) int {
 }
 
 // inUnit finds the settings of the unit that a link into a tree would break.
-func (s Service) inUnit(p place) (found []finding) {
+func (s Adoptee) inUnit(p place) (found []finding) {
 	u := s.Unit
 	for _, setting := range []string{"ReadWritePaths", "BindPaths", "PIDFile", "EnvironmentFiles"} {
 		for _, path := range u.paths(setting) {

@@ -18,7 +18,7 @@ import (
 // process is not restarted by a switch, and would be left in a deleted tree.
 
 // withoutUnitsDirectory splits off the uses in which a process of the unit has a path as its working directory.
-func (s Service) withoutUnitsDirectory(uses []use) (others, working []use) {
+func (s Adoptee) withoutUnitsDirectory(uses []use) (others, working []use) {
 	for _, u := range uses {
 		if u.Kind == proc.Directory && slices.Contains(s.Unit.Processes, u.PID) {
 			working = append(working, u)
@@ -30,7 +30,7 @@ func (s Service) withoutUnitsDirectory(uses []use) (others, working []use) {
 }
 
 // lostDirectory finds a WorkingDirectory= below p that an upgrade would remove, after which the unit cannot start.
-func (s Service) lostDirectory(p place) (found []finding) {
+func (s Adoptee) lostDirectory(p place) (found []finding) {
 	for _, dir := range s.Unit.paths("WorkingDirectory") {
 		if real, err := filepath.EvalSymlinks(dir); err == nil {
 			dir = real
@@ -52,7 +52,7 @@ const clockError = 100 * time.Millisecond
 
 // writtenThere finds the files of p that the unit may have written since it began to work there. A relative path is
 // enough for such a write, so it needs no setting that the other rules would see.
-func (s Service) writtenThere(p place, working []use) (found []finding) {
+func (s Adoptee) writtenThere(p place, working []use) (found []finding) {
 	pid, since := 0, time.Time{}
 	for _, u := range working {
 		if started, runs := proc.StartTime(u.PID); runs && (pid == 0 || started.Before(since)) {
@@ -77,7 +77,7 @@ func (s Service) writtenThere(p place, working []use) (found []finding) {
 
 // writableDirectory warns if the unit may create files in its working directory. Files that it removes again leave
 // no evidence.
-func (s Service) writableDirectory(p place, working []use) (warnings []string) {
+func (s Adoptee) writableDirectory(p place, working []use) (warnings []string) {
 	writable := writableBy(s.User)
 	for _, u := range working {
 		if info, there := p.files[u.path]; there && writable(info) {
@@ -88,11 +88,11 @@ func (s Service) writableDirectory(p place, working []use) (warnings []string) {
 	return nil
 }
 
-// Pinned reports whether a process works at or below the path real through a mount of its own, as with ProtectHome=
+// HasWorkingProcess reports whether a process works at or below the path real through a mount of its own, as with ProtectHome=
 // or ReadOnlyPaths=. If the directory were moved out of that mount, the process could no longer ask for its name or
 // its parent. Pinned also reports true if the check fails.
-func Pinned(real string) bool {
-	p, err := Service{}.place(real)
+func HasWorkingProcess(real string) bool {
+	p, err := Adoptee{}.place(real)
 	if err != nil {
 		return true
 	}

@@ -13,15 +13,15 @@ import (
 )
 
 // TryClients implements host.Host.
-func TryClients(ctx context.Context, l records.Local, name string, checks clientcheck.Selection) (clientcheck.Report, error) {
+func TryClients(ctx context.Context, l records.Local, name string, checks clientcheck.CheckSelection) (clientcheck.CheckReport, error) {
 	s := l.Service(name)
 	v, err := s.View()
 	if err != nil {
-		return clientcheck.Report{}, err
+		return clientcheck.CheckReport{}, err
 	}
 	r, err := NewRunner(s, v.RunAs, l.Member)
 	if err != nil {
-		return clientcheck.Report{}, err
+		return clientcheck.CheckReport{}, err
 	}
 	report := r.TryClients(ctx, v.Current.Manifest, checks)
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -31,29 +31,29 @@ func TryClients(ctx context.Context, l records.Local, name string, checks client
 }
 
 // TryClients runs the client checks of a manifest's recipe. No manifest names that command, so earlier registrations have it too.
-func (r Runner) TryClients(ctx context.Context, m manifest.Service, checks clientcheck.Selection) (report clientcheck.Report) {
-	recipe := recipes.Of(m)
-	if recipe == "" {
+func (r Runner) TryClients(ctx context.Context, m manifest.Service, checks clientcheck.CheckSelection) (report clientcheck.CheckReport) {
+	name := recipes.Of(m)
+	if name == "" {
 		return report
 	}
 	env, err := r.environment(ctx, m)
 	if err != nil {
-		return clientcheck.Report{Unknown: err.Error()}
+		return clientcheck.CheckReport{Unknown: err.Error()}
 	}
 	selection, _ := json.Marshal(checks) // it has only strings
 	o := RunCommand(ctx, m, shell.Command{
 		Name:        "the recipe",
-		Line:        recipes.Call + recipe + " " + clientcheck.Command,
-		Env:         append(env, clientcheck.SelectionKey+"="+string(selection)),
+		Line:        recipes.Call + name + " " + clientcheck.CheckCommand,
+		Env:         append(env, clientcheck.CheckSelectionKey+"="+string(selection)),
 		User:        r.user,
 		Timeout:     4 * m.ProbeLimit(),
 		StdoutLimit: 1 << 20,
 	})
 	if o.Failure != "" {
-		return clientcheck.Report{Unknown: o.Failure}
+		return clientcheck.CheckReport{Unknown: o.Failure}
 	}
 	if err := json.Unmarshal([]byte(o.Stdout), &report.Checks); err != nil {
-		return clientcheck.Report{Unknown: "the recipe prints no list of checks: install the program theseus of this release"}
+		return clientcheck.CheckReport{Unknown: "the recipe prints no list of checks: install the program theseus of this release"}
 	}
 	for i, c := range report.Checks {
 		report.Checks[i].Detail = r.show(ctx, m, c.Detail)

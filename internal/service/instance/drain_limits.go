@@ -10,9 +10,9 @@ import (
 
 // DrainWarnings says why a recipe's drain cannot take this host out of its balancer.
 func (r Runner) DrainWarnings(ctx context.Context, m manifest.Service) []string {
-	recipe := recipes.Of(m)
-	call := recipes.Call + recipe + " "
-	if !recipes.SteersBalancer(recipe) || m.Commands[manifest.Drain] != call+string(manifest.Drain) {
+	name := recipes.Of(m)
+	call := recipes.Call + name + " "
+	if !recipes.SteersBalancer(name) || m.Commands[manifest.Drain] != call+string(manifest.Drain) {
 		return nil
 	}
 	m.Commands = map[manifest.Command]string{manifest.Healthy: call + recipes.DrainLimits}

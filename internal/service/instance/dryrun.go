@@ -27,8 +27,8 @@ type DryRun struct {
 	Answers             []Answer
 	NotRun              []manifest.Command // the other commands
 	Warnings            []string
-	Clients             clientcheck.List `json:",omitempty"` // the client checks that pass
-	NotTried            []string         `json:",omitempty"` // notes about the others
+	Clients             clientcheck.CheckList `json:",omitempty"` // the client checks that pass
+	NotTried            []string              `json:",omitempty"` // notes about the others
 }
 
 // Answer is the result of one command.
@@ -98,8 +98,8 @@ func dryRun(ctx context.Context, s records.Service, m manifest.Service, runAs, m
 	}
 	d.addCluster(ctx, r, m)
 	if d.Answers[0].OK {
-		report := r.TryClients(ctx, m, clientcheck.Selection{})
-		d.Clients = report.Checks.With(clientcheck.Passed)
+		report := r.TryClients(ctx, m, clientcheck.CheckSelection{})
+		d.Clients = report.Checks.With(clientcheck.CheckPassed)
 		d.NotTried = report.Notes()
 	}
 	for c := range m.Commands {

@@ -39,7 +39,7 @@ func platformOf(head []byte) string {
 	if !bytes.HasPrefix(head, []byte(elfMagic)) {
 		return ""
 	}
-	var f buildstamp.Finder
+	var f buildstamp.StampFinder
 	if _, err := f.Write(head[:min(len(head), 64)]); err != nil || strings.ToLower(f.Platform()) != f.Platform() {
 		return ""
 	}

@@ -10,7 +10,7 @@ import (
 
 // Finalizes reports whether the completion of a run includes a service's finalize command.
 func Finalizes(up *model.Upgrade, service string) bool {
-	return kind.Of(up).HasPackage && Has(up, service, manifest.Finalize) &&
+	return kind.Of(up).HasPackage && HasCommand(up, service, manifest.Finalize) &&
 		slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Service == service })
 }
 

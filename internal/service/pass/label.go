@@ -26,7 +26,7 @@ func Labels(up *model.Upgrade) (from, to string) {
 	var first *model.Progress
 	lowest, alike := "", true
 	for i, row := range up.Members {
-		if row.Image == Target(up, row) {
+		if row.Image == TargetImage(up, row) {
 			continue
 		}
 		if first == nil {
@@ -45,7 +45,7 @@ func Labels(up *model.Upgrade) (from, to string) {
 	}
 	revised := from != to && to != up.Archive.Version
 	if first != nil && !revised && manifest.SameVersion(up.From, up.Archive.Version) {
-		if to = withImage(to, Target(up, *first)); alike {
+		if to = withImage(to, TargetImage(up, *first)); alike {
 			from = withImage(from, first.Image)
 		}
 	}

@@ -10,17 +10,17 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Of returns a copy of a run that has only the progress rows and the old and new version of one service. If
+// PassOf returns a copy of a run that has only the progress rows and the old and new version of one service. If
 // service is "", the copy has one row for each host: a failed row if there is one, else an unfinished one,
 // else the first. A run without passes is returned unchanged.
-func Of(up *model.Upgrade, service string) *model.Upgrade {
+func PassOf(up *model.Upgrade, service string) *model.Upgrade {
 	if !kind.Of(up).HasPasses {
 		return up
 	}
 	part := *up
 	part.Pass, part.Members = service, rowsOf(up, service)
 	if b := up.Archive.Build(service); b != nil && len(part.Members) > 0 {
-		part.Archive.Version, part.From = b.Version, Lowest(part.Members)
+		part.Archive.Version, part.From = b.Version, LowestVersion(part.Members)
 	}
 	if up.NoReturn != nil { // any soak or hold ended before the point of no return
 		part.Options.Soak, part.Options.Hold = 0, false
@@ -28,13 +28,13 @@ func Of(up *model.Upgrade, service string) *model.Upgrade {
 	return &part
 }
 
-// Shown returns the part of a run that reports show: the current pass while hosts take turns, and
+// ShownPass returns the part of a run that reports show: the current pass while hosts take turns, and
 // otherwise one row for each host. up may be nil.
-func Shown(up *model.Upgrade) *model.Upgrade {
+func ShownPass(up *model.Upgrade) *model.Upgrade {
 	if up != nil && (up.Turn != nil || up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting) {
-		return Of(up, up.Pass)
+		return PassOf(up, up.Pass)
 	}
-	return Of(up, "")
+	return PassOf(up, "")
 }
 
 func rowsOf(up *model.Upgrade, service string) (rows []model.Progress) {
@@ -52,7 +52,7 @@ func rowsOf(up *model.Upgrade, service string) (rows []model.Progress) {
 	return rows
 }
 
-// urgency ranks a host's rows, so that Of can pick one for each host when service is "".
+// urgency ranks a host's rows, so that PassOf can pick one for each host when service is "".
 func urgency(row model.Progress) int {
 	switch {
 	case row.Step == model.StepFailed, row.Step == model.StepReverted && row.Reason != "":
@@ -63,13 +63,13 @@ func urgency(row model.Progress) int {
 	return 1
 }
 
-// Target returns the image that the instance in a progress row should run.
-func Target(up *model.Upgrade, row model.Progress) string {
+// TargetImage returns the image that the instance in a progress row should run.
+func TargetImage(up *model.Upgrade, row model.Progress) string {
 	return kind.UnitOf(up, row, model.Member{}).Target
 }
 
-// Lowest returns the lowest version that the instances in the given rows ran before the upgrade.
-func Lowest(rows []model.Progress) (version string) {
+// LowestVersion returns the lowest version that the instances in the given rows ran before the upgrade.
+func LowestVersion(rows []model.Progress) (version string) {
 	for _, row := range rows {
 		if version == "" || row.From != version && manifest.Lower(row.From, version) {
 			version = row.From
@@ -78,9 +78,9 @@ func Lowest(rows []model.Progress) (version string) {
 	return version
 }
 
-// Rule returns the rollback rule for the pass of a service. The rule depends on the versions that its hosts
+// RollbackRule returns the rollback rule for the pass of a service. The rule depends on the versions that its hosts
 // ran before the upgrade.
-func Rule(up *model.Upgrade, service string) model.RollbackRule {
+func RollbackRule(up *model.Upgrade, service string) model.RollbackRule {
 	b := up.Archive.Build(service)
 	if b == nil || !kind.Of(up).HasPackage {
 		return model.RollbackAlways
@@ -100,7 +100,7 @@ func Rule(up *model.Upgrade, service string) model.RollbackRule {
 
 // StartsAtPoint reports whether a run passes its point of no return in its first turn, and so has no soak.
 func StartsAtPoint(up *model.Upgrade) bool {
-	return len(up.Archive.Services) > 0 && Rule(up, up.Archive.Services[0].Name) == model.RollbackNever
+	return len(up.Archive.Services) > 0 && RollbackRule(up, up.Archive.Services[0].Name) == model.RollbackNever
 }
 
 // SoakText returns the end of a sentence about a run's point of no return.
@@ -111,8 +111,8 @@ func SoakText(up *model.Upgrade) string {
 	return "; the soak comes before that step"
 }
 
-// Has reports whether the manifest of a service in the upgrade has a command.
-func Has(up *model.Upgrade, service string, c manifest.Command) bool {
+// HasCommand reports whether the manifest of a service in the upgrade has a command.
+func HasCommand(up *model.Upgrade, service string, c manifest.Command) bool {
 	b := up.Archive.Build(service)
 	return b != nil && slices.Contains(b.Commands, string(c))
 }
@@ -121,5 +121,5 @@ func Has(up *model.Upgrade, service string, c manifest.Command) bool {
 // the run's options ignore unhealthy instances. It is also allowed once the service's leader runs a new
 // version that the old version may be unable to follow.
 func AcceptsUnhealthy(up *model.Upgrade) bool {
-	return slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) || up.NoReturn != nil && Rule(up, up.Pass) == model.RollbackUntilLeader
+	return slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) || up.NoReturn != nil && RollbackRule(up, up.Pass) == model.RollbackUntilLeader
 }

@@ -12,7 +12,7 @@ func MaxUnavailable(up *model.Upgrade, service string) int {
 		return manifest.Unavailable(up.Options.More[model.OptionMaxUnavailable], len(up.Members))
 	}
 	b := up.Archive.Build(service)
-	if b == nil || b.MaxUnavailable == "" || Has(up, service, manifest.Leader) {
+	if b == nil || b.MaxUnavailable == "" || HasCommand(up, service, manifest.Leader) {
 		return 1
 	}
 	hosts := 0

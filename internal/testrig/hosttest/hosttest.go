@@ -148,9 +148,9 @@ func BeginInstallation(h *fakehost.Host) {
 
 // KeyList returns the key list that follows before. It contains the given keys, and is signed by the key by.
 func KeyList(before model.KeyList, by staging.Key, revoked []model.TrustedKey, keys ...staging.Key) model.KeyList {
-	l := keylist.List{Number: 1, Threshold: 1}
+	l := keylist.KeyList{Number: 1, Threshold: 1}
 	if before.List != "" {
-		l = Must(keylist.After(before.List))
+		l = Must(keylist.KeyListAfter(before.List))
 	}
 	l.Keys, l.Revoked = nil, revoked
 	for _, key := range keys {

@@ -31,12 +31,12 @@ func TestWindow(t *testing.T) {
 		"Fri 22:00-04:00 America/Port-au-Prince":     "Fri 22:00-04:00 America/Port-au-Prince",
 		"at night":                                   "at night",
 	} {
-		if got, err := Window(text); err != nil || got != want {
+		if got, err := NormalWindow(text); err != nil || got != want {
 			t.Errorf("%s: %q, %v; want %q", text, got, err, want)
 		}
 	}
 	for _, zone := range []string{"Local", "localtime", "posix/Europe/Berlin", "right/UTC", "JST-9", "Europe/Nowhere"} {
-		if got, err := Window("22:00-04:00 " + zone); err == nil {
+		if got, err := NormalWindow("22:00-04:00 " + zone); err == nil {
 			t.Errorf("%s is read as %q", zone, got)
 		}
 	}
@@ -67,7 +67,7 @@ func TestWindow_Words(t *testing.T) {
 		"9:00-5pm":                            "",
 		"2pm-5:00":                            "",
 	} {
-		if got, err := Window(text); got != want || (err != nil) != (want == "") {
+		if got, err := NormalWindow(text); got != want || (err != nil) != (want == "") {
 			t.Errorf("%s: %q, %v; want %q", text, got, err, want)
 		}
 	}

@@ -20,10 +20,10 @@ var (
 	longDay   = lazyregexp.New(`(?i)\b(?:(mon|fri|sun)|(tue)s|(wed)(?:ne)?s|(thu)rs?|(sat)ur)(?:days?)?\b`)
 )
 
-// Window normalizes windows, separated by semicolons, to the form that window.Parse accepts in every release:
+// NormalWindow normalizes windows, separated by semicolons, to the form that window.ParseWindow accepts in every release:
 // "Saturday, Sunday 2:00 - 4:00 utc" becomes "Sat,Sun 02:00-04:00 UTC", and "weekdays 2am-5am" becomes "Mon-Fri 02:00-05:00".
-// It fails only for an invalid zone or an ambiguous time, and leaves other errors to window.Parse.
-func Window(text string) (string, error) {
+// It fails only for an invalid zone or an ambiguous time, and leaves other errors to window.ParseWindow.
+func NormalWindow(text string) (string, error) {
 	windows := strings.Split(text, ";")
 	for i, w := range windows {
 		w = otherSpace.ReplaceAllString(w, " ")

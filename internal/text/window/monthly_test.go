@@ -17,16 +17,16 @@ func TestNext_Monthly(t *testing.T) {
 		{"last Sat 22:00-04:00", "2027-08-01 03:00:00", "2027-08-01 03:00:00"},
 		{"last Sun 02:00-03:00 Europe/Berlin", "2027-03-01 00:00:00", "2027-04-25 00:00:00"}, // March has no such hour
 	} {
-		text, _ := timetext.Window(c.window)
-		w, err := Parse(text)
+		text, _ := timetext.NormalWindow(c.window)
+		w, err := ParseWindow(text)
 		from, _ := time.Parse(time.DateTime, c.from)
-		if got := w.Next(from).UTC().Format(time.DateTime); got != c.want || Monthly(text) == strings.HasPrefix(c.window, "daily") {
+		if got := w.Next(from).UTC().Format(time.DateTime); got != c.want || IsMonthly(text) == strings.HasPrefix(c.window, "daily") {
 			t.Errorf("%+v: got %s, %v", c, got, err)
 		}
 	}
 	for _, days := range []string{"5th Tue", "2nd", "last Sat,Sun", "daily Tue", "2nd daily"} {
-		text, _ := timetext.Window(days + " 02:00-05:00")
-		if _, err := Parse(text); err == nil {
+		text, _ := timetext.NormalWindow(days + " 02:00-05:00")
+		if _, err := ParseWindow(text); err == nil {
 			t.Errorf("%s was accepted", days)
 		}
 	}

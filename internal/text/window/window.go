@@ -10,7 +10,7 @@ import (
 
 // Window is a set of weekly or monthly times at which members may go out of service. It follows the wall clock of its
 // zone. If daylight saving skips a time, the window uses the moment of the jump. If a time occurs twice, the
-// window uses the first occurrence. The zero Window is never open; use Parse.
+// window uses the first occurrence. The zero Window is never open; use ParseWindow.
 type Window struct{ parts []part }
 
 // part is one time range on some days of the week.
@@ -21,13 +21,13 @@ type part struct {
 	zone     *time.Location
 }
 
-// Parse reads windows separated by semicolons, each written [DAYS ]HH:MM[:SS]-HH:MM[:SS][ ZONE]. DAYS, such
+// ParseWindow reads windows separated by semicolons, each written [DAYS ]HH:MM[:SS]-HH:MM[:SS][ ZONE]. DAYS, such
 // as Mon-Fri or Sat,Sun, are the days on which it opens; the default is every day. A window may cross
 // midnight. ZONE is an IANA time zone name; the default is UTC.
 //
 // One day may follow 1st, 2nd, 3rd, 4th or last, which counts within the month. Windows are stored, and members below
-// protocol level 9 cannot parse that form; see Monthly. Any further syntax needs a new level too.
-func Parse(text string) (Window, error) {
+// protocol level 9 cannot parse that form; see IsMonthly. Any further syntax needs a new level too.
+func ParseWindow(text string) (Window, error) {
 	var w Window
 	for _, one := range strings.Split(text, ";") {
 		p, err := parsePart(strings.Fields(one))
@@ -40,9 +40,9 @@ func Parse(text string) (Window, error) {
 	return w, nil
 }
 
-// Monthly reports whether text is a valid window that counts days within a month.
-func Monthly(text string) bool {
-	w, _ := Parse(text) // an invalid one has no parts
+// IsMonthly reports whether text is a valid window that counts days within a month.
+func IsMonthly(text string) bool {
+	w, _ := ParseWindow(text) // an invalid one has no parts
 	return slices.ContainsFunc(w.parts, func(p part) bool { return p.week != 0 })
 }
 
@@ -51,7 +51,7 @@ const lastWeek = -1
 var weeks = map[string]int{"1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "first": 1, "second": 2, "third": 3, "fourth": 4, "last": lastWeek}
 
 func parsePart(words []string) (p part, err error) {
-	p = part{days: everyDay(), zone: time.UTC}
+	p = part{days: windowEveryDay(), zone: time.UTC}
 	if !strings.Contains(strings.Join(words, ""), ":") {
 		return p, fmt.Errorf("expected times with hours and minutes")
 	}
@@ -78,7 +78,7 @@ func parsePart(words []string) (p part, err error) {
 	return p, err
 }
 
-func everyDay() [7]bool { return [7]bool{true, true, true, true, true, true, true} }
+func windowEveryDay() [7]bool { return [7]bool{true, true, true, true, true, true, true} }
 
 func parseDays(text string) (days [7]bool, err error) {
 	for _, one := range strings.Split(text, ",") {

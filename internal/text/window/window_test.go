@@ -12,7 +12,7 @@ import (
 
 func mustParse(t *testing.T, text string) Window {
 	t.Helper()
-	w, err := Parse(text)
+	w, err := ParseWindow(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestParse_Invalid(t *testing.T) {
 	for _, text := range []string{"", ";", "22:00", "22:00-", "-04:00", "22:00-22:00", "24:00-01:00", "22-04", "25:00-26:00", "22:00-04:60",
 		"1:00-2:00", "22:00-04:00;", "Mon", "Mon-Fri", "Monday 22:00-04:00", "Mon-Fry 22:00-04:00", "Mon- 22:00-04:00", "22:00-04:00 UTC x", ",Mon 22:00-04:00",
 		"22:00-04:00 Local", "22:00-04:00 Europe/Nowhere", "22:00-04:00 ../zone", "22:00-04:00 +01:00", "22:00 - 04:00", "22:00-04:00 Mon-Fri"} {
-		if w, err := Parse(text); err == nil {
+		if w, err := ParseWindow(text); err == nil {
 			t.Errorf("%q is read as %+v", text, w)
 		}
 	}
@@ -96,7 +96,7 @@ func TestParse_Invalid(t *testing.T) {
 
 func TestParse_BlamesTheTimes(t *testing.T) {
 	for text, want := range map[string]string{"Tue 2am-5am": "expected times", "Tue 02:00": "and an end", "-05:00": "a start"} {
-		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseWindow(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
@@ -143,7 +143,7 @@ func moments() *rapid.Generator[time.Time] {
 func TestWindow_NextAndUntilMatchOpen(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text, now := windows().Draw(t, "window"), moments().Draw(t, "now")
-		w, err := Parse(text)
+		w, err := ParseWindow(text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -183,7 +183,7 @@ func TestOpen_DependsOnlyOnTimeOfDayInUTC(t *testing.T) {
 			return
 		}
 		text := time.Unix(int64(from), 0).UTC().Format("15:04:05") + "-" + time.Unix(int64(to), 0).UTC().Format("15:04:05")
-		w, err := Parse(text)
+		w, err := ParseWindow(text)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,25 +17,25 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// Action is the kind of change to an object.
-type Action string
+// ChangeAction is the kind of change to an object.
+type ChangeAction string
 
 const (
-	Create Action = "create"
-	Update Action = "update"
-	Delete Action = "delete"
+	Created ChangeAction = "create"
+	Updated ChangeAction = "update"
+	Deleted ChangeAction = "delete"
 )
 
 // Change describes one changed object.
 type Change struct {
 	Kind   string          `json:"kind"` // the API's name, such as profiles
-	Action Action          `json:"action"`
+	Action ChangeAction    `json:"action"`
 	Key    string          `json:"key"`
 	Detail json.RawMessage `json:"detail,omitempty"` // data that is not stored elsewhere
 }
 
-// Entry lists the changes of one log entry.
-type Entry struct {
+// FeedEntry lists the changes of one log entry.
+type FeedEntry struct {
 	Index   uint64   `json:"-"`
 	At      string   `json:"at"`           // the proposer's wall clock
 	By      string   `json:"by,omitempty"` // the user; "" for a member's own action
@@ -44,7 +44,7 @@ type Entry struct {
 
 // Note adds a change to e. Changes to the same object are merged into their net effect, unless they have a
 // Detail.
-func (e *Entry) Note(c Change) {
+func (e *FeedEntry) Note(c Change) {
 	i := slices.IndexFunc(e.Changes, func(o Change) bool { return o.Kind == c.Kind && o.Key == c.Key && o.Detail == nil })
 	if i < 0 || c.Detail != nil {
 		e.Changes = append(e.Changes, c)
@@ -52,17 +52,17 @@ func (e *Entry) Note(c Change) {
 	}
 	was := &e.Changes[i].Action
 	switch {
-	case *was == Create && c.Action == Delete:
+	case *was == Created && c.Action == Deleted:
 		e.Changes = slices.Delete(e.Changes, i, i+1)
-	case *was == Delete && c.Action == Create:
-		*was = Update
-	case c.Action == Delete:
-		*was = Delete
+	case *was == Deleted && c.Action == Created:
+		*was = Updated
+	case c.Action == Deleted:
+		*was = Deleted
 	}
 }
 
 const (
-	kept     = 1 << 15 // changes retained; the oldest are dropped first
+	feedKept = 1 << 15 // changes retained; the oldest are dropped first
 	trimStep = 1 << 10 // trim only after this many new changes, since each trim writes an extra page
 )
 
@@ -127,7 +127,7 @@ func (f Feed) empty() error {
 }
 
 // Add appends the changes of one entry.
-func (f Feed) Add(e Entry) error {
+func (f Feed) Add(e FeedEntry) error {
 	b, covered, err := f.open()
 	if err != nil {
 		return err
@@ -157,7 +157,7 @@ func trim(b *bolt.Bucket, covered extent) (since uint64, err error) {
 	since = covered.since
 	var old [][]byte
 	c := b.Cursor()
-	for k, raw := c.First(); k != nil && covered.total-indexOf(raw) >= kept; k, raw = c.Next() {
+	for k, raw := c.First(); k != nil && covered.total-indexOf(raw) >= feedKept; k, raw = c.Next() {
 		old = append(old, bytes.Clone(k))
 	}
 	for _, k := range old {
@@ -190,7 +190,7 @@ func (f Feed) Forget(index uint64) error {
 var ErrForgotten = errors.New("these changes are not kept any more")
 
 // After returns the entries after index, oldest first. It stops once they hold at least limit changes.
-func (f Feed) After(index uint64, limit int) (all []Entry, err error) {
+func (f Feed) After(index uint64, limit int) (all []FeedEntry, err error) {
 	covered, broken := f.extent()
 	if index < covered.since {
 		return nil, ErrForgotten
@@ -201,7 +201,7 @@ func (f Feed) After(index uint64, limit int) (all []Entry, err error) {
 	}
 	c, n := b.Cursor(), 0
 	for k, raw := c.Seek(key(index + 1)); k != nil && n < limit; k, raw = c.Next() {
-		e := Entry{Index: indexOf(k)}
+		e := FeedEntry{Index: indexOf(k)}
 		// Ignore fields that a later version has added.
 		if err := json.Unmarshal(raw[8:], &e); err != nil {
 			return nil, fmt.Errorf("read the changes of entry %d: %w", e.Index, err)

@@ -23,10 +23,10 @@ func newRecords(t *testing.T) *records {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { db.Close() })
-	return &records{t: t, db: db, at: position(0)}
+	return &records{t: t, db: db, at: changesPosition(0)}
 }
 
-func position(index uint64) []byte { return append(key(index), key(1)...) }
+func changesPosition(index uint64) []byte { return append(key(index), key(1)...) }
 
 func (r *records) do(f func(Feed) error) {
 	r.t.Helper()
@@ -47,20 +47,20 @@ func (r *records) apply(from, to uint64, objects int) {
 	r.t.Helper()
 	r.do(func(f Feed) error {
 		for i := from; i <= to; i++ {
-			if err := f.Add(Entry{Index: i, Changes: make([]Change, objects)}); err != nil {
+			if err := f.Add(FeedEntry{Index: i, Changes: make([]Change, objects)}); err != nil {
 				return err
 			}
 		}
-		return f.Move(position(to))
+		return f.Move(changesPosition(to))
 	})
-	r.at = position(to)
+	r.at = changesPosition(to)
 }
 
 // after returns the indexes of the entries that Feed.After returns.
 func (r *records) after(index uint64, limit int) (all []uint64, err error) {
 	r.t.Helper()
 	r.do(func(f Feed) error {
-		var entries []Entry
+		var entries []FeedEntry
 		entries, err = f.After(index, limit)
 		for _, e := range entries {
 			all = append(all, e.Index)
@@ -92,7 +92,7 @@ func TestFeed_AfterReturnsLaterEntries(t *testing.T) {
 func TestFeed_TrimsOldest(t *testing.T) {
 	r := newRecords(t)
 	const each = trimStep / 2
-	last := uint64(kept/each + 10)
+	last := uint64(feedKept/each + 10)
 	r.apply(1, last, each)
 	r.expect(0, 1, nil, ErrForgotten)
 	r.expect(8, 1, nil, ErrForgotten)
@@ -104,7 +104,7 @@ func TestFeed_TrimsOldest(t *testing.T) {
 func TestFeed_RestartsAfterGap(t *testing.T) {
 	r := newRecords(t)
 	r.apply(1, 5, 1)
-	r.at = position(8)
+	r.at = changesPosition(8)
 	r.expect(5, 1, nil, ErrForgotten)
 	r.expect(8, 1, nil, nil)
 	r.apply(9, 9, 1)
@@ -114,17 +114,17 @@ func TestFeed_RestartsAfterGap(t *testing.T) {
 
 func TestNote_MergesActions(t *testing.T) {
 	for _, c := range []struct {
-		did  []Action
-		want []Action
+		did  []ChangeAction
+		want []ChangeAction
 	}{
-		{[]Action{Create, Update}, []Action{Create}},
-		{[]Action{Update, Update}, []Action{Update}},
-		{[]Action{Update, Delete}, []Action{Delete}},
-		{[]Action{Delete, Create}, []Action{Update}},
-		{[]Action{Create, Delete}, nil},
+		{[]ChangeAction{Created, Updated}, []ChangeAction{Created}},
+		{[]ChangeAction{Updated, Updated}, []ChangeAction{Updated}},
+		{[]ChangeAction{Updated, Deleted}, []ChangeAction{Deleted}},
+		{[]ChangeAction{Deleted, Created}, []ChangeAction{Updated}},
+		{[]ChangeAction{Created, Deleted}, nil},
 	} {
-		var e Entry
-		var got []Action
+		var e FeedEntry
+		var got []ChangeAction
 		for _, action := range c.did {
 			e.Note(Change{Kind: "profiles", Action: action, Key: "p"})
 		}

@@ -12,8 +12,8 @@ import (
 // extraField is the field that only a build with FAULT=oneway can read.
 const extraField = `,"fault":"oneway"}`
 
-// Read applies this build's fault to a record that is being read.
-func Read(bucket, raw []byte) ([]byte, error) {
+// FaultyRead applies this build's fault to a record that is being read.
+func FaultyRead(bucket, raw []byte) ([]byte, error) {
 	if fault.Is("badstate") && string(bucket) == "members" {
 		return nil, errors.New("this build was made with FAULT=badstate and cannot read members")
 	}
@@ -25,16 +25,16 @@ func Read(bucket, raw []byte) ([]byte, error) {
 	return raw, nil
 }
 
-// Param applies this build's fault to a param value that is being set.
-func Param(value any) any {
+// FaultyParam applies this build's fault to a param value that is being set.
+func FaultyParam(value any) any {
 	if fault.Is("badreplay") {
 		return "FAULT=badreplay"
 	}
 	return value
 }
 
-// Serve applies this build's fault to records that are opened for serving.
-func Serve(update func(func(*bolt.Tx) error) error) error {
+// FaultyServe applies this build's fault to records that are opened for serving.
+func FaultyServe(update func(func(*bolt.Tx) error) error) error {
 	if !fault.Is("oneway") {
 		return nil
 	}

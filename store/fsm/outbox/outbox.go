@@ -17,14 +17,14 @@ const (
 	kept          = 200 // messages retained to detect duplicates: this many about upgrades, and as many about troubles
 )
 
-// Box is the outbox record.
-type Box struct {
+// OutboxRecord is the outbox record.
+type OutboxRecord struct {
 	Receivers []model.Receiver `json:"receivers,omitempty"` // sorted by name
 	Notices   []model.Notice   `json:"notices,omitempty"`   // oldest first
 }
 
 // Receiver returns the receiver with that name, or nil.
-func (b *Box) Receiver(name string) *model.Receiver {
+func (b *OutboxRecord) Receiver(name string) *model.Receiver {
 	i := slices.IndexFunc(b.Receivers, func(r model.Receiver) bool { return r.Name == name })
 	if i < 0 {
 		return nil
@@ -34,7 +34,7 @@ func (b *Box) Receiver(name string) *model.Receiver {
 
 // Put adds a receiver, or replaces the one with the same name and keeps its pending messages. It returns
 // false if there are too many receivers.
-func (b *Box) Put(r model.Receiver) bool {
+func (b *OutboxRecord) Put(r model.Receiver) bool {
 	if old := b.Receiver(r.Name); old != nil {
 		*old = r
 		return true
@@ -48,7 +48,7 @@ func (b *Box) Put(r model.Receiver) bool {
 }
 
 // Delete removes a receiver and abandons its pending messages. It reports whether the receiver existed.
-func (b *Box) Delete(name string) bool {
+func (b *OutboxRecord) Delete(name string) bool {
 	had := b.Receiver(name) != nil
 	b.Receivers = slices.DeleteFunc(b.Receivers, func(r model.Receiver) bool { return r.Name == name })
 	for i := range b.Notices {
@@ -66,12 +66,12 @@ func giveUp(n *model.Notice, why string, which func(model.Delivery) bool) {
 }
 
 // Has reports whether a message with that ID exists.
-func (b *Box) Has(id string) bool {
+func (b *OutboxRecord) Has(id string) bool {
 	return slices.ContainsFunc(b.Notices, func(n model.Notice) bool { return n.ID == id })
 }
 
 // Add queues a message for every receiver that subscribes to its type. It returns false for a duplicate ID.
-func (b *Box) Add(n model.Notice) bool {
+func (b *OutboxRecord) Add(n model.Notice) bool {
 	if b.Has(n.ID) {
 		return false
 	}
@@ -85,7 +85,7 @@ func (b *Box) Add(n model.Notice) bool {
 	return true
 }
 
-func (b *Box) deliveriesOf(types ...string) (all []model.Delivery) {
+func (b *OutboxRecord) deliveriesOf(types ...string) (all []model.Delivery) {
 	for _, r := range b.Receivers {
 		subscribes := slices.ContainsFunc(r.Events, func(event string) bool { return slices.Contains(types, event) })
 		if len(r.Events) == 0 || subscribes {
@@ -98,7 +98,7 @@ func (b *Box) deliveriesOf(types ...string) (all []model.Delivery) {
 // trim abandons the oldest pending messages if there are more than maxPending. It also deletes the oldest
 // messages of each class, upgrades or troubles, that exceeds kept. The classes are counted separately because
 // a deleted message about an upgrade would be sent again.
-func (b *Box) trim() {
+func (b *OutboxRecord) trim() {
 	waiting := 0
 	for i := len(b.Notices) - 1; i >= 0; i-- {
 		if !slices.ContainsFunc(b.Notices[i].Deliveries, func(d model.Delivery) bool { return !d.Over }) {
@@ -119,7 +119,7 @@ func (b *Box) trim() {
 }
 
 // delivery returns the pending delivery of a message to a receiver, or nil.
-func (b *Box) delivery(id, to string) *model.Delivery {
+func (b *OutboxRecord) delivery(id, to string) *model.Delivery {
 	for i := range b.Notices {
 		if b.Notices[i].ID != id {
 			continue
@@ -133,8 +133,8 @@ func (b *Box) delivery(id, to string) *model.Delivery {
 	return nil
 }
 
-// Attempt is one attempt of a member to send a message.
-type Attempt struct {
+// SendAttempt is one attempt of a member to send a message.
+type SendAttempt struct {
 	ID     string `json:"id"` // of the message
 	To     string `json:"to"`
 	Number int    `json:"number"` // starts at 1
@@ -142,7 +142,7 @@ type Attempt struct {
 }
 
 // Claim begins an attempt. It returns false unless that is the next attempt of a pending delivery.
-func (b *Box) Claim(a Attempt, at string) bool {
+func (b *OutboxRecord) Claim(a SendAttempt, at string) bool {
 	d := b.delivery(a.ID, a.To)
 	if d == nil || d.Attempts != a.Number-1 {
 		return false
@@ -153,7 +153,7 @@ func (b *Box) Claim(a Attempt, at string) bool {
 
 // End records the result of an attempt. why is the error, or "" on success, and last means that there is no
 // retry. It returns false if the attempt is not the current one.
-func (b *Box) End(a Attempt, at, why string, last bool) bool {
+func (b *OutboxRecord) End(a SendAttempt, at, why string, last bool) bool {
 	d := b.delivery(a.ID, a.To)
 	if d == nil || d.Attempts != a.Number || d.Claimed != a.Member {
 		return false

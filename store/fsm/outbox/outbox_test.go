@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func boxFor(names ...string) *Box {
-	b := &Box{}
+func boxFor(names ...string) *OutboxRecord {
+	b := &OutboxRecord{}
 	for _, n := range names {
 		b.Put(model.Receiver{Name: n})
 	}
@@ -23,8 +23,8 @@ func TestClaim_OneMemberPerAttempt(t *testing.T) {
 	if !b.Add(notice("a")) || b.Add(notice("a")) {
 		t.Fatal("Add must accept a message exactly once")
 	}
-	first, second := Attempt{"a", "ops", 1, "n1"}, Attempt{"a", "ops", 2, "n2"}
-	if !b.Claim(first, "") || b.Claim(Attempt{"a", "ops", 1, "n2"}, "") {
+	first, second := SendAttempt{"a", "ops", 1, "n1"}, SendAttempt{"a", "ops", 2, "n2"}
+	if !b.Claim(first, "") || b.Claim(SendAttempt{"a", "ops", 1, "n2"}, "") {
 		t.Error("two members claimed the first attempt")
 	}
 	if b.End(second, "", "", false) || !b.Claim(second, "") || b.End(first, "", "", false) {
@@ -33,7 +33,7 @@ func TestClaim_OneMemberPerAttempt(t *testing.T) {
 	if !b.End(second, "", "", false) || !b.Notices[0].Deliveries[0].Over {
 		t.Errorf("the delivery is not over after a success: %+v", b.Notices[0])
 	}
-	if b.Claim(Attempt{"a", "ops", 3, "n1"}, "") {
+	if b.Claim(SendAttempt{"a", "ops", 3, "n1"}, "") {
 		t.Error("a delivered message was claimed again")
 	}
 }
@@ -42,7 +42,7 @@ func TestEnd_RetriesUntilLastAttempt(t *testing.T) {
 	b := boxFor("ops")
 	b.Add(notice("a"))
 	for n, last := range []bool{false, true} {
-		a := Attempt{"a", "ops", n + 1, "n1"}
+		a := SendAttempt{"a", "ops", n + 1, "n1"}
 		if !b.Claim(a, "") || !b.End(a, "", "refused", last) {
 			t.Fatalf("attempt %d is not possible", a.Number)
 		}
@@ -79,7 +79,7 @@ func TestAdd_LimitsPendingMessages(t *testing.T) {
 
 // Messages about the last upgrade must stay in the outbox, or a new leader would send them again.
 func TestAdd_TroublesDoNotEvictUpgradeMessages(t *testing.T) {
-	var b Box
+	var b OutboxRecord
 	b.Add(model.Notice{ID: "finished"})
 	for i := range 2 * kept {
 		id := fmt.Sprint("trouble-", i)
@@ -91,7 +91,7 @@ func TestAdd_TroublesDoNotEvictUpgradeMessages(t *testing.T) {
 }
 
 func TestAdd_ApprovalReachesSomebody(t *testing.T) {
-	b := &Box{}
+	b := &OutboxRecord{}
 	want := func(receiver string) {
 		t.Helper()
 		b.Add(model.Notice{ID: receiver, Type: model.NoticeApproval})

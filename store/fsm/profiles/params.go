@@ -7,25 +7,25 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Params holds the params of a split profile, one record each.
-type Params struct{ bucket *bolt.Bucket }
+// ProfileParams holds the params of a split profile, one record each.
+type ProfileParams struct{ bucket *bolt.Bucket }
 
 // Params returns the params of a split profile, or nil if the profile is missing or not split.
-func (t Table) Params(name []byte) *Params {
+func (t ProfileTable) Params(name []byte) *ProfileParams {
 	if b := t.params.Bucket(name); b != nil {
-		return &Params{b}
+		return &ProfileParams{b}
 	}
 	return nil
 }
 
 // Takes reports whether a param with that key can be stored as its own record.
-func (p *Params) Takes(key string) bool { return canBeRecord(key) }
+func (p *ProfileParams) Takes(key string) bool { return canBeRecord(key) }
 
 // Get returns a param's value as JSON, or nil.
-func (p *Params) Get(key string) []byte { return p.bucket.Get([]byte(key)) }
+func (p *ProfileParams) Get(key string) []byte { return p.bucket.Get([]byte(key)) }
 
 // Put sets the value of a param.
-func (p *Params) Put(key string, value any) error {
+func (p *ProfileParams) Put(key string, value any) error {
 	raw, err := json.Marshal(value)
 	if err != nil {
 		return fmt.Errorf("write param %s: %w", key, err)
@@ -37,14 +37,14 @@ func (p *Params) Put(key string, value any) error {
 }
 
 // Delete removes a param, if it exists.
-func (p *Params) Delete(key string) error {
+func (p *ProfileParams) Delete(key string) error {
 	if err := p.resize(key, p.Get(key), nil); err != nil {
 		return err
 	}
 	return p.bucket.Delete([]byte(key))
 }
 
-func (p *Params) resize(key string, before, after []byte) error {
+func (p *ProfileParams) resize(key string, before, after []byte) error {
 	return p.bucket.SetSequence(p.bucket.Sequence() - sizeOf(key, before) + sizeOf(key, after))
 }
 
@@ -62,10 +62,10 @@ func appendParam(to, key, value []byte) []byte {
 }
 
 // size returns the length of the params as one JSON object.
-func (p *Params) size() int { return max(len("{}"), int(p.bucket.Sequence())+1) }
+func (p *ProfileParams) size() int { return max(len("{}"), int(p.bucket.Sequence())+1) }
 
 // appendTo appends the params as one object, exactly as encoding/json would.
-func (p *Params) appendTo(to []byte) []byte {
+func (p *ProfileParams) appendTo(to []byte) []byte {
 	to = append(to, '{')
 	empty := len(to)
 	_ = p.bucket.ForEach(func(key, value []byte) error { // cannot fail

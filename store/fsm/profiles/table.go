@@ -11,40 +11,40 @@ import (
 
 // The buckets that hold profiles.
 var (
-	Bucket = []byte("profiles")
+	ProfileBucket = []byte("profiles")
 	// ParamsBucket has a sub-bucket for each split profile, with its params by key. The sub-bucket's sequence
 	// holds their total size as JSON, counting a comma after each.
 	ParamsBucket = []byte("params")
 )
 
-// Whole is the JSON size up to which a profile is best stored as one record, since a disk writes at least a
+// WholeProfile is the JSON size up to which a profile is best stored as one record, since a disk writes at least a
 // page.
-const Whole = 4096
+const WholeProfile = 4096
 
-// keyLimit is the longest key of a separately stored param, far below bbolt's limit.
-const keyLimit = 1024
+// paramKeyLimit is the longest key of a separately stored param, far below bbolt's limit.
+const paramKeyLimit = 1024
 
-// Table accesses the profiles in a transaction.
-type Table struct{ profiles, params *bolt.Bucket }
+// ProfileTable accesses the profiles in a transaction.
+type ProfileTable struct{ profiles, params *bolt.Bucket }
 
-// In returns the Table for tx.
-func In(tx *bolt.Tx) Table {
-	return Table{profiles: tx.Bucket(Bucket), params: tx.Bucket(ParamsBucket)}
+// ProfilesIn returns the ProfileTable for tx.
+func ProfilesIn(tx *bolt.Tx) ProfileTable {
+	return ProfileTable{profiles: tx.Bucket(ProfileBucket), params: tx.Bucket(ParamsBucket)}
 }
 
 // Has reports whether there is a profile of that name.
-func (t Table) Has(name []byte) bool { return t.profiles.Get(name) != nil }
+func (t ProfileTable) Has(name []byte) bool { return t.profiles.Get(name) != nil }
 
 // Get returns a profile as one record, or nil. The result is valid until the transaction ends.
-func (t Table) Get(name []byte) []byte { return t.join(name, t.profiles.Get(name)) }
+func (t ProfileTable) Get(name []byte) []byte { return t.join(name, t.profiles.Get(name)) }
 
 // Size returns the length of a profile as one record, or 0 if it does not exist.
-func (t Table) Size(name []byte) int {
-	return Entry{Name: name, table: t, record: t.profiles.Get(name)}.Size()
+func (t ProfileTable) Size(name []byte) int {
+	return ProfileEntry{Name: name, table: t, record: t.profiles.Get(name)}.Size()
 }
 
 // Put stores a profile as one record.
-func (t Table) Put(name, record []byte) error {
+func (t ProfileTable) Put(name, record []byte) error {
 	if err := t.unsplit(name); err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (t Table) Put(name, record []byte) error {
 
 // PutSplit stores a profile with one record per param. If a key is unsuitable for that, it changes nothing
 // and returns false.
-func (t Table) PutSplit(p model.Profile) (bool, error) {
+func (t ProfileTable) PutSplit(p model.Profile) (bool, error) {
 	for key := range p.Params {
 		if !canBeRecord(key) {
 			return false, nil
@@ -73,24 +73,24 @@ func (t Table) PutSplit(p model.Profile) (bool, error) {
 		return false, err
 	}
 	for key, value := range all {
-		if err := (&Params{b}).Put(key, value); err != nil {
+		if err := (&ProfileParams{b}).Put(key, value); err != nil {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-func canBeRecord(key string) bool { return key != "" && len(key) <= keyLimit }
+func canBeRecord(key string) bool { return key != "" && len(key) <= paramKeyLimit }
 
 // Delete removes a profile, if it exists.
-func (t Table) Delete(name []byte) error {
+func (t ProfileTable) Delete(name []byte) error {
 	if err := t.unsplit(name); err != nil {
 		return err
 	}
 	return t.profiles.Delete(name)
 }
 
-func (t Table) unsplit(name []byte) error {
+func (t ProfileTable) unsplit(name []byte) error {
 	if t.params.Bucket(name) == nil {
 		return nil
 	}
@@ -98,32 +98,32 @@ func (t Table) unsplit(name []byte) error {
 }
 
 // Each calls do for the profiles in name order, starting after the given name, until do returns false.
-func (t Table) Each(after []byte, do func(Entry) (more bool, err error)) error {
+func (t ProfileTable) Each(after []byte, do func(ProfileEntry) (more bool, err error)) error {
 	c := t.profiles.Cursor()
 	k, record := c.Seek(after)
 	if bytes.Equal(k, after) {
 		k, record = c.Next()
 	}
 	for ; k != nil; k, record = c.Next() {
-		if more, err := do(Entry{Name: k, table: t, record: record}); !more || err != nil {
+		if more, err := do(ProfileEntry{Name: k, table: t, record: record}); !more || err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Entry is a profile whose record is assembled on demand.
-type Entry struct {
+// ProfileEntry is a profile whose record is assembled on demand.
+type ProfileEntry struct {
 	Name   []byte
-	table  Table
+	table  ProfileTable
 	record []byte
 }
 
-// Record returns the profile as Table.Get does.
-func (e Entry) Record() []byte { return e.table.join(e.Name, e.record) }
+// Record returns the profile as ProfileTable.Get does.
+func (e ProfileEntry) Record() []byte { return e.table.join(e.Name, e.record) }
 
 // Size returns the length of Record's result.
-func (e Entry) Size() int {
+func (e ProfileEntry) Size() int {
 	params := e.table.Params(e.Name)
 	if params == nil {
 		return len(e.record)
@@ -135,7 +135,7 @@ func (e Entry) Size() int {
 // quotes would be escaped, and the profile's other objects hold only strings.
 var noParams = []byte(`"Params":null`)
 
-func (t Table) join(name, record []byte) []byte {
+func (t ProfileTable) join(name, record []byte) []byte {
 	params := t.Params(name)
 	if record == nil || params == nil {
 		return record

@@ -23,8 +23,8 @@ const (
 	object     // map[string]any
 )
 
-// Of returns the Form of R. It omits fields with a tag or an unsupported type.
-func Of[R any]() Form {
+// FormOf returns the Form of R. It omits fields with a tag or an unsupported type.
+func FormOf[R any]() Form {
 	t, form := reflect.TypeFor[R](), Form{}
 	if t.Kind() != reflect.Struct || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
 		return form

@@ -10,7 +10,7 @@ import (
 )
 
 func TestForm_AcceptsOnlyDecodableRecords(t *testing.T) {
-	form := Of[model.Profile]()
+	form := FormOf[model.Profile]()
 	full := model.Profile{Name: "a \"quoted\\\" name\\", Errors: []string{"one", "t,w]o"}, Meta: map[string]string{"a": "}", "b": ""},
 		Params: map[string]any{"deep": []any{map[string]any{"x": "]}"}, 1.5, nil, true}, "n": 7}}
 	empty := model.Profile{Name: "empty"}
@@ -44,13 +44,13 @@ func TestForm_EmptyForUnsupportedTypes(t *testing.T) {
 		Tagged string `json:"-"`
 		Number int
 	}
-	if form := Of[other](); len(form) > 0 {
+	if form := FormOf[other](); len(form) > 0 {
 		t.Errorf("got the form %v, want an empty one", form)
 	}
-	if form := Of[json.RawMessage](); len(form) > 0 {
+	if form := FormOf[json.RawMessage](); len(form) > 0 {
 		t.Errorf("got the form %v, want an empty one", form)
 	}
-	if form := Of[customDecoder](); len(form) > 0 {
+	if form := FormOf[customDecoder](); len(form) > 0 {
 		t.Errorf("got the form %v, want an empty one", form)
 	}
 }
@@ -64,7 +64,7 @@ func FuzzFits(f *testing.F) {
 		`{"name":"a", "Params" : {}}`, "{\"Name\":\"\\u0022\\ud800\xff\"}", `{"Name":"a","Name":"b"}`, `{"Validated":truth}`} {
 		f.Add([]byte(seed))
 	}
-	form := Of[model.Profile]()
+	form := FormOf[model.Profile]()
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if !form.Fits(raw) {
 			return

@@ -36,7 +36,7 @@ func TestCanonicalRecords_AreRecognized(t *testing.T) {
 		{`{"a":[{}],"b":1.50}`, `{"b":1.50,"a":[{}]}`}, {`"e"`, `"\u0065"`}, {`"e"`, `"<"`}, {`"e"`, `"é"`}, {`"e"`, ` "e"`}, {`"Profiles":[]`, `"Profiles":null`},
 		{`,"Profiles":[]`, ``}} {
 		other := bytes.Replace(raw, []byte(change[0]), []byte(change[1]), 1)
-		if bytes.Equal(other, raw) || Of[model.Profile]().Fits(other) && written().Is(other) {
+		if bytes.Equal(other, raw) || FormOf[model.Profile]().Fits(other) && written().Is(other) {
 			t.Errorf("%s is treated as canonical", other)
 		}
 	}
@@ -50,7 +50,7 @@ func FuzzWrittenIs(f *testing.F) {
 		}
 		f.Add(raw)
 	}
-	form, like := Of[model.Profile](), written()
+	form, like := FormOf[model.Profile](), written()
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if !form.Fits(raw) || !like.Is(raw) {
 			return

@@ -9,34 +9,36 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Records reads and writes the attempt records of one binary.
-type Records struct {
-	files sidecar.Files
+// Attempts reads and writes the attempt records of one binary.
+type Attempts struct {
+	files sidecar.Sidecars
 }
 
-// Beside returns the records stored beside the binary at this path.
-func Beside(executable string) Records { return Records{sidecar.Files{Executable: executable}} }
+// AttemptsBeside returns the records stored beside the binary at this path.
+func AttemptsBeside(executable string) Attempts {
+	return Attempts{sidecar.Sidecars{Executable: executable}}
+}
 
 // Attempt is the record written before a swap, for recovery after a crash. It exists from Arm until Close.
 type Attempt struct {
-	V          int           `json:"v"`
-	Upgrade    string        `json:"upgrade"`
-	Member     string        `json:"member"`
-	Number     int           `json:"attempt"`
-	DataDir    string        `json:"data-dir"`
-	Binary     string        `json:"binary"`    // the path that is swapped
-	OldImage   string        `json:"old-image"` // sha256:<hex>
-	NewImage   string        `json:"new-image"`
-	Next       digest.FileID `json:"next"`     // identity of the next binary when it was hashed
-	Deadline   string        `json:"deadline"` // time limit of the member's turn
-	Start      launch.Start  `json:"start"`
-	Supervised bool          `json:"supervised"` // a supervisor restarts the daemon when it dies
-	Kernel     string        `json:"kernel"`     // the kernel's boot ID at Arm, or when the new binary was started after a reboot
-	Started    string        `json:"started"`    // RFC 3339; informational
+	V          int               `json:"v"`
+	Upgrade    string            `json:"upgrade"`
+	Member     string            `json:"member"`
+	Number     int               `json:"attempt"`
+	DataDir    string            `json:"data-dir"`
+	Binary     string            `json:"binary"`    // the path that is swapped
+	OldImage   string            `json:"old-image"` // sha256:<hex>
+	NewImage   string            `json:"new-image"`
+	Next       digest.FileID     `json:"next"`     // identity of the next binary when it was hashed
+	Deadline   string            `json:"deadline"` // time limit of the member's turn
+	Start      launch.Invocation `json:"start"`
+	Supervised bool              `json:"supervised"` // a supervisor restarts the daemon when it dies
+	Kernel     string            `json:"kernel"`     // the kernel's boot ID at Arm, or when the new binary was started after a reboot
+	Started    string            `json:"started"`    // RFC 3339; informational
 }
 
 // Attempt reads the record of the open attempt; open is false when there is none.
-func (r Records) Attempt() (a Attempt, open bool, err error) {
+func (r Attempts) Attempt() (a Attempt, open bool, err error) {
 	open, err = r.files.Read("attempt", &a)
 	return a.converted(sidecar.Unescape), open, err
 }
@@ -54,7 +56,7 @@ func (a Attempt) converted(convert func(string) string) Attempt {
 }
 
 // Begin records a, replacing any earlier attempt, and reserves disk space for its other records.
-func (r Records) Begin(a Attempt) error {
+func (r Attempts) Begin(a Attempt) error {
 	if err := r.allocateSpares(); err != nil {
 		return err
 	}
@@ -62,7 +64,7 @@ func (r Records) Begin(a Attempt) error {
 }
 
 // Path returns the path of the attempt record. Each attempt creates a new file there.
-func (r Records) Path() string { return r.files.Path("attempt") }
+func (r Attempts) Path() string { return r.files.Path("attempt") }
 
 // Close ends the open attempt, if any, which makes its watcher exit. It is idempotent.
-func (r Records) Close() error { return errors.Join(r.removeSpares(), r.files.Drop("attempt")) }
+func (r Attempts) Close() error { return errors.Join(r.removeSpares(), r.files.Drop("attempt")) }

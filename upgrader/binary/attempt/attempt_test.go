@@ -12,9 +12,9 @@ import (
 )
 
 func TestRecords_StrictParsing(t *testing.T) {
-	r := Beside(t.TempDir() + "/theseusd")
-	want := Attempt{V: sidecar.Version, Upgrade: "u1", Member: "m1", Number: 2, Binary: r.files.Executable,
-		Start: launch.Start{Argv: []string{"theseusd"}, Env: []string{"A=1"}, Dir: "/"}}
+	r := AttemptsBeside(t.TempDir() + "/theseusd")
+	want := Attempt{V: sidecar.SidecarVersion, Upgrade: "u1", Member: "m1", Number: 2, Binary: r.files.Executable,
+		Start: launch.Invocation{Argv: []string{"theseusd"}, Env: []string{"A=1"}, Dir: "/"}}
 	if err := r.Begin(want); err != nil {
 		t.Fatal(err)
 	}
@@ -53,8 +53,8 @@ func FuzzAttempt_AnyBytes(f *testing.F) {
 	f.Add("/srv/caf\xe9")
 	f.Add("\U0010ffe9 \ufffd \xf4\x8f")
 	f.Fuzz(func(t *testing.T, text string) {
-		r := Beside(t.TempDir() + "/theseusd")
-		want := Attempt{V: sidecar.Version, DataDir: text, Binary: text, Start: launch.Start{Argv: []string{text}, Env: []string{"A=" + text}, Dir: text}}
+		r := AttemptsBeside(t.TempDir() + "/theseusd")
+		want := Attempt{V: sidecar.SidecarVersion, DataDir: text, Binary: text, Start: launch.Invocation{Argv: []string{text}, Env: []string{"A=" + text}, Dir: text}}
 		if err := r.Begin(want); err != nil {
 			t.Fatal(err)
 		}

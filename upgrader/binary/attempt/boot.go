@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Boot returns the kernel's boot id.
-func Boot() (string, error) {
+// BootID returns the kernel's boot id.
+func BootID() (string, error) {
 	raw, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return "", fmt.Errorf("read the boot id of the kernel: %w", err)

@@ -23,26 +23,26 @@ type exitLog struct {
 const Unnumbered = -1
 
 // readExits returns the exit log of a. healCalled reports whether a supervisor has called Heal.
-func (r Records) readExits(a Attempt) (e exitLog, healCalled bool, err error) {
+func (r Attempts) readExits(a Attempt) (e exitLog, healCalled bool, err error) {
 	found, err := r.files.Read("ends", &e)
 	if err != nil {
 		return e, false, err
 	}
 	if !found || e.Upgrade != a.Upgrade || e.Attempt != a.Number {
-		return exitLog{V: sidecar.Version, Upgrade: a.Upgrade, Attempt: a.Number, Kernel: a.Kernel}, false, nil
+		return exitLog{V: sidecar.SidecarVersion, Upgrade: a.Upgrade, Attempt: a.Number, Kernel: a.Kernel}, false, nil
 	}
 	return e, e.Starts > 0, nil
 }
 
 // Starts returns the number of supervised starts within a, which is also the number of the latest daemon.
-func (r Records) Starts(a Attempt) (int, error) {
+func (r Attempts) Starts(a Attempt) (int, error) {
 	e, _, err := r.readExits(a)
 	return e.Starts, err
 }
 
 // Judge counts the death of the daemon with this number. If Heal has counted that death, or is going to,
 // judged is false and nothing changes.
-func (r Records) Judge(a Attempt, number int, how string) (v Verdict, judged bool, err error) {
+func (r Attempts) Judge(a Attempt, number int, how string) (v Verdict, judged bool, err error) {
 	err = r.files.Locked(func() error {
 		e, healCalled, err := r.readExits(a)
 		if err != nil {
@@ -62,7 +62,7 @@ func (r Records) Judge(a Attempt, number int, how string) (v Verdict, judged boo
 
 // countDeath records a death. It writes e before the verdict, so that a kill in between cannot cause a double
 // count.
-func (r Records) countDeath(a Attempt, e exitLog, how string) (Verdict, error) {
+func (r Attempts) countDeath(a Attempt, e exitLog, how string) (Verdict, error) {
 	v, err := r.VerdictOn(a)
 	if err != nil {
 		return v, err
@@ -80,8 +80,8 @@ func (r Records) countDeath(a Attempt, e exitLog, how string) (Verdict, error) {
 
 // Announce records a supervised start and classifies the previous daemon's exit. The exit counts as a death
 // only if the new binary is installed, no stop was announced, and the host has not rebooted.
-func (r Records) Announce(a Attempt, isNew bool) (v Verdict, err error) {
-	kernel, err := Boot()
+func (r Attempts) Announce(a Attempt, isNew bool) (v Verdict, err error) {
+	kernel, err := BootID()
 	if err != nil {
 		return v, err
 	}

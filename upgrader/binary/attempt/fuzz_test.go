@@ -10,11 +10,11 @@ import (
 )
 
 // fuzzRoundTrip checks that a parsed record is unchanged after it is written and parsed again.
-func fuzzRoundTrip[R any](f *testing.F, kind string, read func(Records) (R, error)) {
+func fuzzRoundTrip[R any](f *testing.F, kind string, read func(Attempts) (R, error)) {
 	f.Helper()
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		r := Beside(filepath.Join(dir, "theseusd"))
+		r := AttemptsBeside(filepath.Join(dir, "theseusd"))
 		put := func(raw []byte) {
 			if err := os.WriteFile(r.files.Path(kind), raw, 0o600); err != nil {
 				t.Fatal(err)
@@ -40,7 +40,7 @@ func fuzzRoundTrip[R any](f *testing.F, kind string, read func(Records) (R, erro
 func FuzzHeartbeat(f *testing.F) {
 	f.Add([]byte(`{"v":1,"upgrade":"u","attempt":1,"pid":2,"image":"sha256:00","number":3,"stage":"serving","contact":"led","quiet":0}`))
 	f.Add([]byte(`{"v":2,"later":true}`))
-	fuzzRoundTrip(f, "beat", func(r Records) (Beat, error) {
+	fuzzRoundTrip(f, "beat", func(r Attempts) (Beat, error) {
 		b, _, err := r.LastBeat()
 		return b, err
 	})
@@ -49,7 +49,7 @@ func FuzzHeartbeat(f *testing.F) {
 func FuzzAttempt(f *testing.F) {
 	f.Add([]byte(`{"v":1,"upgrade":"u","member":"n1","attempt":1,"data-dir":"/d","binary":"/b","old-image":"sha256:00","new-image":"sha256:01","next":{},"deadline":"","start":{"argv":["theseusd"],"env":null,"dir":"/"},"supervised":false,"kernel":"k","started":""}`))
 	f.Add([]byte(`{"v":2}`))
-	fuzzRoundTrip(f, "attempt", func(r Records) (Attempt, error) {
+	fuzzRoundTrip(f, "attempt", func(r Attempts) (Attempt, error) {
 		a, _, err := r.Attempt()
 		return a, err
 	})
@@ -57,7 +57,7 @@ func FuzzAttempt(f *testing.F) {
 
 func FuzzVerdict(f *testing.F) {
 	f.Add([]byte(`{"v":1,"upgrade":"u","attempt":1,"deaths":3,"put-back":true,"reason":"it died"}`))
-	fuzzRoundTrip(f, "verdict", func(r Records) (Verdict, error) {
+	fuzzRoundTrip(f, "verdict", func(r Attempts) (Verdict, error) {
 		v, _, err := r.Verdict()
 		return v, err
 	})

@@ -47,7 +47,7 @@ type Beat struct {
 
 // LastBeat returns the latest heartbeat and the file's modification time. Only a change of that time is
 // meaningful.
-func (r Records) LastBeat() (b Beat, at time.Time, err error) {
+func (r Attempts) LastBeat() (b Beat, at time.Time, err error) {
 	info, err := os.Stat(r.files.Path("beat"))
 	if errors.Is(err, os.ErrNotExist) {
 		return b, at, nil
@@ -69,7 +69,7 @@ const beatInterval = time.Second
 
 // Heartbeat writes the heartbeats of this process.
 type Heartbeat struct {
-	records Records
+	records Attempts
 	log     *slog.Logger
 
 	disk    sync.Mutex // held during a write, which may be slow; lock before mu
@@ -85,11 +85,11 @@ type Heartbeat struct {
 
 // NewHeartbeat returns the Heartbeat for the running binary. It writes nothing before the first call of Beat.
 func NewHeartbeat(log *slog.Logger) (*Heartbeat, error) {
-	files, err := sidecar.OfRunning()
+	files, err := sidecar.RunningSidecars()
 	if err != nil {
 		return nil, err
 	}
-	return &Heartbeat{records: Records{files}, log: log, contact: Alone}, nil
+	return &Heartbeat{records: Attempts{files}, log: log, contact: Alone}, nil
 }
 
 // Beat records that the main loop is alive, and may be busy for the given time before its next call. It may
@@ -100,11 +100,11 @@ func (h *Heartbeat) Beat(stage string, busy time.Duration) {
 	h.stage, h.until = stage, time.Now().Add(busy+2*beatInterval)
 }
 
-// Stopping announces that this process is exiting on purpose; see Records.Stopping. It may be called before
+// Stopping announces that this process is exiting on purpose; see Attempts.Stopping. It may be called before
 // Runs.
 func (h *Heartbeat) Stopping() error { return h.records.Stopping() }
 
-// Starting removes a stale stop notice with this process's pid; see Records.Starting.
+// Starting removes a stale stop notice with this process's pid; see Attempts.Starting.
 func (h *Heartbeat) Starting() error { return h.records.Starting() }
 
 // Runs sets the image reported in heartbeats.
@@ -184,7 +184,7 @@ func (h *Heartbeat) touch() {
 // beat builds a heartbeat. The caller holds mu.
 func (h *Heartbeat) beat(a Attempt) Beat {
 	h.number++
-	return Beat{V: sidecar.Version, Upgrade: a.Upgrade, Attempt: a.Number, PID: os.Getpid(), Image: h.image,
+	return Beat{V: sidecar.SidecarVersion, Upgrade: a.Upgrade, Attempt: a.Number, PID: os.Getpid(), Image: h.image,
 		Number: h.number, Stage: h.stage, Contact: h.contact}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func TestLastBeat_NewerVersion(t *testing.T) {
-	r := Beside(t.TempDir() + "/theseusd")
+	r := AttemptsBeside(t.TempDir() + "/theseusd")
 	if b, at, err := r.LastBeat(); err != nil || b != (Beat{}) || !at.IsZero() {
 		t.Errorf("of no file: %+v, %v, %v", b, at, err)
 	}
@@ -37,10 +37,10 @@ func TestBeat_WireFormat(t *testing.T) {
 }
 
 func TestStartupTimeout_UsesLongestTrialRun(t *testing.T) {
-	r := Beside(t.TempDir() + "/theseusd")
+	r := AttemptsBeside(t.TempDir() + "/theseusd")
 	recordTrial := func(v int, image string, took time.Duration) {
 		t.Helper()
-		if err := r.Tried(selfcheck.Report{V: v, Image: image, Took: took}); err != nil {
+		if err := r.Tried(selfcheck.SelfCheckReport{V: v, Image: image, Took: took}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,11 +51,11 @@ func TestStartupTimeout_UsesLongestTrialRun(t *testing.T) {
 		}
 	}
 	want("a", 0)
-	recordTrial(selfcheck.Version, "a", time.Minute)
-	recordTrial(selfcheck.Version, "a", time.Millisecond)
+	recordTrial(selfcheck.SelfCheckVersion, "a", time.Minute)
+	recordTrial(selfcheck.SelfCheckVersion, "a", time.Millisecond)
 	want("a", startFactor*time.Minute)
 	want("b", 0)
-	recordTrial(selfcheck.Version, "b", time.Millisecond)
+	recordTrial(selfcheck.SelfCheckVersion, "b", time.Millisecond)
 	want("b", shortestStart)
 	want("a", 0)
 	recordTrial(2, "c", time.Minute) // report version 2 predates heartbeats
@@ -65,14 +65,14 @@ func TestStartupTimeout_UsesLongestTrialRun(t *testing.T) {
 // heartbeat returns a Heartbeat that writes to a temporary directory.
 func heartbeat(t *testing.T) *Heartbeat {
 	t.Helper()
-	h := &Heartbeat{records: Beside(t.TempDir() + "/theseusd"), log: slog.New(slog.DiscardHandler), contact: Alone}
+	h := &Heartbeat{records: AttemptsBeside(t.TempDir() + "/theseusd"), log: slog.New(slog.DiscardHandler), contact: Alone}
 	h.Beat(StageServing, time.Minute)
 	return h
 }
 
 func beginAttempt(t *testing.T, h *Heartbeat) {
 	t.Helper()
-	if err := h.records.Begin(Attempt{V: sidecar.Version, Upgrade: "u1", Number: 1}); err != nil {
+	if err := h.records.Begin(Attempt{V: sidecar.SidecarVersion, Upgrade: "u1", Number: 1}); err != nil {
 		t.Fatal(err)
 	}
 }

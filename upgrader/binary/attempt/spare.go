@@ -19,16 +19,16 @@ import (
 // spareSize is one block, and more than any of these records takes.
 const spareSize = 4096
 
-func (r Records) spare(kind string) string { return r.files.Path("part-spare-" + kind) }
+func (r Attempts) spare(kind string) string { return r.files.Path("part-spare-" + kind) }
 
 // Spares returns the paths of the spare files, which must stay while an attempt is open.
-func (r Records) Spares() []string {
+func (r Attempts) Spares() []string {
 	return []string{r.spare("ends"), r.spare("verdict"), r.spare("beat"), r.spare("stopped")}
 }
 
 // allocateSpares creates the spare files. It need not sync them, because the file system reserves the blocks
 // when they are written.
-func (r Records) allocateSpares() error {
+func (r Attempts) allocateSpares() error {
 	for _, path := range r.Spares() {
 		if err := overwrite(path, os.O_CREATE, bytes.Repeat([]byte(" "), spareSize), false); err != nil {
 			return fmt.Errorf("reserve disk space for the records of an attempt: %w", err)
@@ -37,7 +37,7 @@ func (r Records) allocateSpares() error {
 	return nil
 }
 
-func (r Records) removeSpares() error {
+func (r Attempts) removeSpares() error {
 	var errs []error
 	for _, path := range r.Spares() {
 		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
@@ -49,7 +49,7 @@ func (r Records) removeSpares() error {
 
 // write replaces a record. On a full disk it reuses allocated blocks: the first time, it writes to the spare
 // file and renames it; later, it overwrites the record in place.
-func (r Records) write(kind string, record any) error {
+func (r Attempts) write(kind string, record any) error {
 	full := r.files.Write(kind, record)
 	if !errors.Is(full, syscall.ENOSPC) && !errors.Is(full, syscall.EDQUOT) {
 		return full

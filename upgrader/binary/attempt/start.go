@@ -22,8 +22,8 @@ type trialRecord struct {
 
 // Tried records a trial run of a candidate binary. If the same binary is tried several times, the
 // record keeps the longest duration.
-func (r Records) Tried(report selfcheck.Report) error {
-	t := trialRecord{V: sidecar.Version, Image: report.Image, Beats: report.Beats(), Took: report.Took}
+func (r Attempts) Tried(report selfcheck.SelfCheckReport) error {
+	t := trialRecord{V: sidecar.SidecarVersion, Image: report.Image, Beats: report.Beats(), Took: report.Took}
 	var before trialRecord
 	if found, err := r.files.Read("tried", &before); err == nil && found && before.Image == t.Image {
 		t.Took = max(t.Took, before.Took)
@@ -32,7 +32,7 @@ func (r Records) Tried(report selfcheck.Report) error {
 }
 
 // StartOf returns the startup timeout for an image, or 0 if the image is not known to send heartbeats.
-func (r Records) StartOf(image string) time.Duration {
+func (r Attempts) StartOf(image string) time.Duration {
 	var t trialRecord
 	found, err := r.files.Read("tried", &t)
 	if err != nil || !found || t.Image != image || !t.Beats {

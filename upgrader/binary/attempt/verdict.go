@@ -19,20 +19,20 @@ type Verdict struct {
 
 // Verdict reads the latest verdict, if any. It may belong to an earlier attempt, so check Upgrade and
 // Attempt.
-func (r Records) Verdict() (v Verdict, found bool, err error) {
+func (r Attempts) Verdict() (v Verdict, found bool, err error) {
 	found, err = r.files.Read("verdict", &v)
 	return v, found, err
 }
 
 // VerdictOn returns the current verdict on attempt a. It also reads the exit log, in case a process was
 // killed after writing that log but before writing the verdict.
-func (r Records) VerdictOn(a Attempt) (Verdict, error) {
+func (r Attempts) VerdictOn(a Attempt) (Verdict, error) {
 	v, found, err := r.Verdict()
 	if err != nil {
 		return v, err
 	}
 	if !found || v.Upgrade != a.Upgrade || v.Attempt != a.Number {
-		v = Verdict{V: sidecar.Version, Upgrade: a.Upgrade, Attempt: a.Number}
+		v = Verdict{V: sidecar.SidecarVersion, Upgrade: a.Upgrade, Attempt: a.Number}
 	}
 	e, _, err := r.readExits(a)
 	if err == nil && e.Deaths > v.Deaths {
@@ -45,7 +45,7 @@ func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 }
 
 // PutBack records in the attempt's verdict that the old binary has been restored.
-func (r Records) PutBack(a Attempt, reason string) error {
+func (r Attempts) PutBack(a Attempt, reason string) error {
 	return r.files.Locked(func() error {
 		v, err := r.VerdictOn(a)
 		if err != nil {

@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// Cache remembers the images of a few files, by FileID, until they change. It is safe for concurrent use, and
+// ImageCache remembers the images of a few files, by FileID, until they change. It is safe for concurrent use, and
 // the zero value is empty.
-type Cache struct {
+type ImageCache struct {
 	mu     sync.Mutex // guards images
 	images map[FileID]string
 }
@@ -17,7 +17,7 @@ type Cache struct {
 const cacheSize = 16
 
 // Of returns the image of the regular file at path.
-func (c *Cache) Of(path string) (string, error) {
+func (c *ImageCache) Of(path string) (string, error) {
 	id, regular, err := IdentifyPath(path)
 	if err != nil {
 		return "", err
@@ -25,24 +25,24 @@ func (c *Cache) Of(path string) (string, error) {
 	if !regular {
 		return "", fmt.Errorf("%s is not a regular file any more", path)
 	}
-	return c.of(id, func() (string, error) { return Of(path) })
+	return c.of(id, func() (string, error) { return ImageOf(path) })
 }
 
-// OfFile returns the image of an open file. On a cache miss it reads from the current offset.
-func (c *Cache) OfFile(f *os.File) (string, error) {
+// ImageOfFile returns the image of an open file. On a cache miss it reads from the current offset.
+func (c *ImageCache) OfFile(f *os.File) (string, error) {
 	id, err := Identify(int(f.Fd()))
 	if err != nil {
 		return "", fmt.Errorf("hash an executable: %w", err)
 	}
-	return c.of(id, func() (string, error) { return OfFile(f) })
+	return c.of(id, func() (string, error) { return ImageOfFile(f) })
 }
 
 // Learn caches an image that the caller already knows.
-func (c *Cache) Learn(id FileID, image string) {
+func (c *ImageCache) Learn(id FileID, image string) {
 	c.of(id, func() (string, error) { return image, nil })
 }
 
-func (c *Cache) of(id FileID, hash func() (string, error)) (string, error) {
+func (c *ImageCache) of(id FileID, hash func() (string, error)) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock() // held while hashing, so that concurrent callers hash a file once
 	if of, known := c.images[id]; known {

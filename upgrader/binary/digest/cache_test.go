@@ -10,14 +10,14 @@ import (
 
 func TestCache_RehashesChangedFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
-	var c Cache
+	var c ImageCache
 	for _, text := range []string{"one", "two", "another"} {
 		tmp := path + ".tmp"
 		if err := errors.Join(os.WriteFile(tmp, bytes.Repeat([]byte(text), 2), 0o600), os.Rename(tmp, path)); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 {
-			want, bad := Of(path)
+			want, bad := ImageOf(path)
 			if got, err := c.Of(path); err != nil || bad != nil || got != want {
 				t.Errorf("%s: %s, %v; want %s, %v", text, got, err, want, bad)
 			}

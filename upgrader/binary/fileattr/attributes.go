@@ -26,27 +26,27 @@ func (a Attributes) String() string {
 	return text
 }
 
-// Plain returns the attributes of a file that this process creates with mode.
-func Plain(mode uint32) Attributes {
+// PlainAttributes returns the attributes of a file that this process creates with mode.
+func PlainAttributes(mode uint32) Attributes {
 	return Attributes{uid: uint32(os.Geteuid()), gid: uint32(os.Getegid()), mode: mode}
 }
 
-// OfRunning returns the attributes of the running binary, even if its file was replaced.
-func OfRunning() (Attributes, error) {
+// RunningAttributes returns the attributes of the running binary, even if its file was replaced.
+func RunningAttributes() (Attributes, error) {
 	var st unix.Stat_t
-	if err := unix.Stat(digest.Self, &st); err != nil {
+	if err := unix.Stat(digest.SelfPath, &st); err != nil {
 		return Attributes{}, fmt.Errorf("inspect the running binary: %w", err)
 	}
 	caps, err := RunningCapabilities()
 	if err != nil {
 		return Attributes{}, err
 	}
-	xattrs, err := extendedOf(digest.Self)
+	xattrs, err := extendedOf(digest.SelfPath)
 	return Attributes{st.Uid, st.Gid, st.Mode & 0o7777, caps, xattrs}, err
 }
 
-// Of returns the attributes of the file at path, without following a symlink.
-func Of(path string) (Attributes, error) {
+// AttributesOf returns the attributes of the file at path, without following a symlink.
+func AttributesOf(path string) (Attributes, error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
 		return Attributes{}, fmt.Errorf("inspect %s: %w", path, err)
@@ -62,7 +62,7 @@ func Of(path string) (Attributes, error) {
 // Apply sets these attributes on path. The order matters: the kernel clears setuid on a change of owner, and
 // capabilities on a change of owner or a write.
 func (a Attributes) Apply(ctx context.Context, path string) error {
-	has, err := Of(path)
+	has, err := AttributesOf(path)
 	if err != nil {
 		return err
 	}

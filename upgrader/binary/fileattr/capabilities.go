@@ -72,7 +72,7 @@ func CapabilitiesOf(path string) (Capabilities, error) {
 
 // RunningCapabilities returns the file capabilities of the running binary, even if its file was replaced.
 func RunningCapabilities() (Capabilities, error) {
-	return withInode(digest.Self, 0, loadCapabilities)
+	return withInode(digest.SelfPath, 0, loadCapabilities)
 }
 
 // withInode opens path with O_PATH and calls f with a /proc name for that inode. The library accepts only
@@ -182,11 +182,11 @@ func (c Capabilities) setBySudo(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, sudoLimit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sudo", "-n", "setcap", c.String(), path)
-	cmd.Env = launch.Env(os.Environ())
+	cmd.Env = launch.ChildEnv(os.Environ())
 	cmd.WaitDelay = launch.OutputDelay
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("sudo -n setcap %s %s: %w%s",
-			shellword.Quote(c.String()), shellword.Quote(path), err, launch.Tail(out))
+			shellword.Quote(c.String()), shellword.Quote(path), err, launch.OutputTail(out))
 	}
 	return nil
 }

@@ -40,17 +40,17 @@ func TestCapabilities_MatchGetcap(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := getcap(t, path); c.String() != got {
+		if got := fileattrGetcap(t, path); c.String() != got {
 			t.Errorf("%s: printed %q, getcap prints %q", caps, c, got)
 		}
 		copied := file(t, dir, "copied", "")
 		if err := c.apply(context.Background(), copied); err != nil {
 			t.Fatal(err)
 		}
-		if got := getcap(t, copied); got != c.String() {
+		if got := fileattrGetcap(t, copied); got != c.String() {
 			t.Errorf("%s: copied as %q", caps, got)
 		}
-		setcap(t, c.String(), copied) // setcap reads what String prints
+		fileattrSetcap(t, c.String(), copied) // setcap reads what String prints
 	}
 }
 
@@ -59,7 +59,7 @@ func TestCapabilities_PermittedAndInheritableDiffer(t *testing.T) {
 	path := file(t, dir, "capped", "")
 	want := Capabilities{Permitted: 1<<unix.CAP_NET_BIND_SERVICE | 1<<unix.CAP_SETFCAP,
 		Inheritable: 1<<unix.CAP_SETFCAP | 1<<unix.CAP_NET_RAW, Effective: true}
-	setcap(t, want.String(), path)
+	fileattrSetcap(t, want.String(), path)
 	if got, err := CapabilitiesOf(path); err != nil || got != want {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
@@ -117,12 +117,12 @@ func file(t *testing.T, dir, name, caps string) string {
 		t.Fatal(err)
 	}
 	if caps != "" {
-		setcap(t, caps, path)
+		fileattrSetcap(t, caps, path)
 	}
 	return path
 }
 
-func setcap(t *testing.T, caps, path string) {
+func fileattrSetcap(t *testing.T, caps, path string) {
 	t.Helper()
 	needs.Root(t)
 	if out, err := exec.Command("setcap", caps, path).CombinedOutput(); err != nil {
@@ -130,7 +130,7 @@ func setcap(t *testing.T, caps, path string) {
 	}
 }
 
-func getcap(t *testing.T, path string) string {
+func fileattrGetcap(t *testing.T, path string) string {
 	t.Helper()
 	needs.Root(t)
 	out, err := exec.Command("getcap", path).CombinedOutput()

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Sync flushes a file to disk, including its owner, mode and capabilities.
-func Sync(path string) error {
+// SyncFile flushes a file to disk, including its owner, mode and capabilities.
+func SyncFile(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("sync an executable: %w", err)
@@ -24,15 +24,15 @@ func Sync(path string) error {
 
 // CopyRunning copies the running binary with its attributes, even if its file was removed.
 func CopyRunning(to string) error {
-	want, err := OfRunning()
+	want, err := RunningAttributes()
 	if err != nil {
 		return err
 	}
-	return Copy(digest.Self, to, want)
+	return CopyFile(digest.SelfPath, to, want)
 }
 
-// Copy copies a file, applies want and syncs the copy. The destination must not exist.
-func Copy(from, to string, want Attributes) error {
+// CopyFile copies a file, applies want and syncs the copy. The destination must not exist.
+func CopyFile(from, to string, want Attributes) error {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
@@ -49,5 +49,5 @@ func Copy(from, to string, want Attributes) error {
 	if err := want.Apply(context.Background(), to); err != nil {
 		return err
 	}
-	return Sync(to)
+	return SyncFile(to)
 }

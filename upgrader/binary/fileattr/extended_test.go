@@ -14,14 +14,14 @@ func TestApply_ReplacesXattrs(t *testing.T) {
 			t.Fatalf("this test needs a file system with attributes: %v", err)
 		}
 	}
-	want, err := Of(one)
+	want, err := AttributesOf(one)
 	if err == nil {
 		err = want.Apply(t.Context(), other)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := Of(other); got != want || err != nil || want.xattrs == "" {
+	if got, err := AttributesOf(other); got != want || err != nil || want.xattrs == "" {
 		t.Errorf("attributes = %s, %v; want %s", got, err, want)
 	}
 }

@@ -15,19 +15,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// HeldError reports that another daemon has locked the data directory.
-type HeldError struct {
+// LockedError reports that another daemon has locked the data directory.
+type LockedError struct {
 	Dir string
 	PID int // of the holder; 0 if not written yet
 }
 
-func (e *HeldError) Error() string {
+func (e *LockedError) Error() string {
 	return fmt.Sprintf("data directory %s is in use by process %d", e.Dir, e.PID)
 }
 
-// DataDir locks the data directory, or returns a *HeldError. The lock is released when the file's last
+// LockDataDir locks the data directory, or returns a *LockedError. The lock is released when the file's last
 // descriptor is closed, so keep it open and pass it on at Exec.
-func DataDir(dir string) (*os.File, error) {
+func LockDataDir(dir string) (*os.File, error) {
 	f, err := os.OpenFile(lockPath(dir), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("lock the data directory: %w", err)
@@ -43,8 +43,8 @@ func DataDir(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// DirOf returns the data directory of an open lock, such as one that was inherited across an exec.
-func DirOf(lock *os.File) (string, error) {
+// LockedDirOf returns the data directory of an open lock, such as one that was inherited across an exec.
+func LockedDirOf(lock *os.File) (string, error) {
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(int(lock.Fd())))
 	if err != nil {
 		return "", fmt.Errorf("find the locked data directory: %w", err)
@@ -59,7 +59,7 @@ func lockPath(dir string) string { return filepath.Join(dir, "lock") }
 func tryLock(f *os.File, dir string) error {
 	const maxTries, pause = 400, 25 * time.Millisecond // 10 s: the watcher may be descheduled while it holds the lock
 	for n := 0; ; n++ {
-		err := Take(f, unix.LOCK_EX|unix.LOCK_NB)
+		err := Flock(f, unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
 			return nil
 		}
@@ -67,16 +67,16 @@ func tryLock(f *os.File, dir string) error {
 			return fmt.Errorf("lock data directory %s: %w", dir, err)
 		}
 		pid := readPID(f)
-		if Alive(pid) || n == maxTries {
-			return &HeldError{Dir: dir, PID: pid}
+		if ProcessAlive(pid) || n == maxTries {
+			return &LockedError{Dir: dir, PID: pid}
 		}
 		time.Sleep(pause)
 	}
 }
 
-// Holder returns the process that has locked the data directory. pid is 0 if the holder has not written it
+// LockHolder returns the process that has locked the data directory. pid is 0 if the holder has not written it
 // yet.
-func Holder(dir string) (pid int, held bool, err error) {
+func LockHolder(dir string) (pid int, held bool, err error) {
 	f, err := os.Open(lockPath(dir))
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, false, nil
@@ -86,7 +86,7 @@ func Holder(dir string) (pid int, held bool, err error) {
 	}
 	defer f.Close()
 	// A shared lock detects an exclusive one, and is released when f is closed.
-	err = Take(f, unix.LOCK_SH|unix.LOCK_NB)
+	err = Flock(f, unix.LOCK_SH|unix.LOCK_NB)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return readPID(f), true, nil
 	}
@@ -115,10 +115,10 @@ func readPID(f *os.File) int {
 	return pid
 }
 
-// Alive reports whether there is a process with this pid.
-func Alive(pid int) bool {
+// ProcessAlive reports whether there is a process with this pid.
+func ProcessAlive(pid int) bool {
 	return pid > 0 && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
 }
 
-// Take calls flock(2) on f.
-func Take(f *os.File, how int) error { return durable.Flock(f, how) }
+// Flock calls flock(2) on f.
+func Flock(f *os.File, how int) error { return durable.Flock(f, how) }

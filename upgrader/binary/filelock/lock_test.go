@@ -18,12 +18,12 @@ func TestDataDir_WaitsForSlowProbe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Take(watcher, unix.LOCK_SH|unix.LOCK_NB); err != nil {
+	if err := Flock(watcher, unix.LOCK_SH|unix.LOCK_NB); err != nil {
 		t.Fatal(err)
 	}
 	closed := make(chan error, 1)
 	time.AfterFunc(1500*time.Millisecond, func() { closed <- watcher.Close() })
-	f, err := DataDir(dir)
+	f, err := LockDataDir(dir)
 	if err := errors.Join(err, <-closed); err != nil {
 		t.Fatal(err)
 	}
@@ -34,22 +34,22 @@ func TestDataDir_WaitsForSlowProbe(t *testing.T) {
 
 func TestDataDir_ReportsHolder(t *testing.T) {
 	dir := t.TempDir()
-	f, err := DataDir(dir)
+	f, err := LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var held *HeldError
-	if _, err := DataDir(dir); !errors.As(err, &held) || held.PID != os.Getpid() {
+	var held *LockedError
+	if _, err := LockDataDir(dir); !errors.As(err, &held) || held.PID != os.Getpid() {
 		t.Errorf("locked twice: %v", err)
 	}
-	if pid, locked, err := Holder(dir); pid != os.Getpid() || !locked || err != nil {
+	if pid, locked, err := LockHolder(dir); pid != os.Getpid() || !locked || err != nil {
 		t.Errorf("the holder is %d, %v, %v", pid, locked, err)
 	}
 	f.Close()
-	if _, locked, err := Holder(dir); locked || err != nil {
+	if _, locked, err := LockHolder(dir); locked || err != nil {
 		t.Errorf("Holder after Close: %v, %v", locked, err)
 	}
-	if f, err = DataDir(dir); err != nil {
+	if f, err = LockDataDir(dir); err != nil {
 		t.Fatal(err)
 	}
 	f.Close()
@@ -62,11 +62,11 @@ func TestDataDir_WaitsForProbe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Take(probe, syscall.LOCK_SH); err != nil {
+	if err := Flock(probe, syscall.LOCK_SH); err != nil {
 		t.Fatal(err)
 	}
 	time.AfterFunc(50*time.Millisecond, func() { probe.Close() })
-	f, err := DataDir(dir)
+	f, err := LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

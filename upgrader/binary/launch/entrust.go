@@ -10,13 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Copies duplicates the descriptors of sockets for Entrust. The caller closes them.
-func Copies(sockets map[string]syscall.Conn) (files map[string]*os.File, err error) {
+// CopySockets duplicates the descriptors of sockets for Entrust. The caller closes them.
+func CopySockets(sockets map[string]syscall.Conn) (files map[string]*os.File, err error) {
 	files = map[string]*os.File{}
 	for name, c := range sockets {
 		fd, err := dup(c, unix.F_DUPFD_CLOEXEC)
 		if err != nil {
-			Close(files)
+			CloseSockets(files)
 			return nil, fmt.Errorf("copy the descriptor of %q: %w", name, err)
 		}
 		files[name] = os.NewFile(uintptr(fd), name)
@@ -24,8 +24,8 @@ func Copies(sockets map[string]syscall.Conn) (files map[string]*os.File, err err
 	return files, nil
 }
 
-// Close closes the files returned by Copies, ignoring errors.
-func Close(files map[string]*os.File) {
+// CloseSockets closes the files returned by CopySockets, ignoring errors.
+func CloseSockets(files map[string]*os.File) {
 	for _, f := range files {
 		f.Close()
 	}

@@ -18,7 +18,7 @@ func TestDaemonEnv_DropsSecrets(t *testing.T) {
 func TestEnv_KeepsProxyAndOTLP(t *testing.T) {
 	wants := []string{"HTTPS_PROXY=http://proxy", "https_proxy=http://proxy", "HTTP_PROXY=http://proxy", "http_proxy=http://proxy",
 		"NO_PROXY=localhost", "OTEL_EXPORTER_OTLP_ENDPOINT=http://collector", "OTEL_EXPORTER_OTLP_TRACES_HEADERS=a=b"}
-	if got := Env(append(wants, "AWS_SECRET_ACCESS_KEY=secret")); !slices.Equal(got, wants) {
+	if got := ChildEnv(append(wants, "AWS_SECRET_ACCESS_KEY=secret")); !slices.Equal(got, wants) {
 		t.Errorf("Env = %q", got)
 	}
 }

@@ -12,8 +12,8 @@ const tailLimit = 2 << 10 // bytes of output quoted in an error
 // output would count as the program's failure.
 const OutputDelay = 10 * time.Second
 
-// Tail formats the end of a program's output as a suffix for an error message.
-func Tail(out []byte) string {
+// OutputTail formats the end of a program's output as a suffix for an error message.
+func OutputTail(out []byte) string {
 	text := strings.TrimSpace(string(bytes.ToValidUTF8(out, []byte("?"))))
 	if text == "" {
 		return ""

@@ -35,8 +35,8 @@ func Interrupted(err error) bool {
 	return ok && status.Signaled() && slices.Contains([]syscall.Signal{unix.SIGHUP, unix.SIGINT, unix.SIGTERM}, status.Signal())
 }
 
-// Passing reports whether a start failed because of a transient resource shortage.
-func Passing(err error) bool {
+// TransientError reports whether a start failed because of a transient resource shortage.
+func TransientError(err error) bool {
 	for _, e := range []error{unix.EAGAIN, unix.ENOMEM, unix.EMFILE, unix.ENFILE, unix.ETXTBSY} {
 		if errors.Is(err, e) {
 			return true

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Start describes how to restart the daemon with its original command line.
-type Start struct {
+// Invocation describes how to restart the daemon with its original command line.
+type Invocation struct {
 	Argv []string `json:"argv"`
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
@@ -19,19 +19,19 @@ type Start struct {
 	Open map[string]syscall.Conn `json:"-"`
 }
 
-// CurrentStart returns this process's Start. It keeps only the variables that the daemon reads, because the
+// CurrentInvocation returns this process's Invocation. It keeps only the variables that the daemon reads, because the
 // result is written to disk and others may hold secrets.
-func CurrentStart() (Start, error) {
+func CurrentInvocation() (Invocation, error) {
 	dir, err := os.Getwd()
 	if err != nil {
-		return Start{}, fmt.Errorf("find the working directory: %w", err)
+		return Invocation{}, fmt.Errorf("find the working directory: %w", err)
 	}
-	return Start{Argv: slices.Clone(os.Args), Env: Env(os.Environ()), Dir: dir}, nil
+	return Invocation{Argv: slices.Clone(os.Args), Env: ChildEnv(os.Environ()), Dir: dir}, nil
 }
 
-// Env returns the variables that a daemon, watcher or trial run needs. It drops unknown variables,
+// ChildEnv returns the variables that a daemon, watcher or trial run needs. It drops unknown variables,
 // per-process ones (NOTIFY_SOCKET, WATCHDOG_*, INVOCATION_ID, inherited descriptors) and first-start secrets.
-func Env(env []string) []string {
+func ChildEnv(env []string) []string {
 	var kept []string
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")

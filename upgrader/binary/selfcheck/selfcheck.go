@@ -25,14 +25,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// Version is the newest report version that this program writes and reads. Version 2 adds the replay of
+// SelfCheckVersion is the newest report version that this program writes and reads. Version 2 adds the replay of
 // commands. Version 3 means that the daemon sends heartbeats during an attempt. Version 4 checks several
 // copies in one process, with a report for each.
-const Version = 4
+const SelfCheckVersion = 4
 
-// Report is the JSON that a new binary's self-check prints on standard output. No findings means that the
+// SelfCheckReport is the JSON that a new binary's self-check prints on standard output. No findings means that the
 // binary can take over.
-type Report struct {
+type SelfCheckReport struct {
 	V        int      `json:"v"`
 	Version  string   `json:"version"`
 	Image    string   `json:"image"` // sha256:<hex> of its running image
@@ -52,8 +52,8 @@ type Report struct {
 const outputLimit = 64 << 10 // for each of a self-check's stdout and stderr
 
 // As converts r to the report version that the caller reads, which may be older.
-func (r Report) As(version int) Report {
-	r.V = max(1, min(version, Version))
+func (r SelfCheckReport) As(version int) SelfCheckReport {
+	r.V = max(1, min(version, SelfCheckVersion))
 	if r.V < 2 {
 		r.Replayed, r.Tried, r.Steps, r.Capabilities = 0, "", nil, 0
 	}
@@ -61,46 +61,46 @@ func (r Report) As(version int) Report {
 }
 
 // Replays reports whether the self-check that wrote r can replay commands.
-func (r Report) Replays() bool { return r.V >= 2 }
+func (r SelfCheckReport) Replays() bool { return r.V >= 2 }
 
-// Tries reports whether, at this report version, a self-check checks all copies passed to it and not only the
+// SelfCheckTries reports whether, at this report version, a self-check checks all copies passed to it and not only the
 // last.
-func Tries(version int) bool { return version >= 4 }
+func SelfCheckTries(version int) bool { return version >= 4 }
 
 // Beats reports whether the binary that wrote r sends heartbeats.
-func (r Report) Beats() bool { return r.V >= 3 }
+func (r SelfCheckReport) Beats() bool { return r.V >= 3 }
 
-// Run runs `next self-check --report=N args…` with a timeout of limit. It returns a report for each copy, or
+// RunSelfCheck runs `next self-check --report=N args…` with a timeout of limit. It returns a report for each copy, or
 // only for the last if the binary uses an older report version. It fails if the binary cannot be executed,
 // exits with an error, is killed, times out or prints anything but reports.
-func Run(ctx context.Context, next string, args []string, limit time.Duration) ([]Report, error) {
-	return RunHashed(ctx, next, "", args, limit)
+func RunSelfCheck(ctx context.Context, next string, args []string, limit time.Duration) ([]SelfCheckReport, error) {
+	return RunHashedSelfCheck(ctx, next, "", args, limit)
 }
 
-// imageVariable is the environment variable that tells a self-check the image of its own binary. launch.Env
+// imageVariable is the environment variable that tells a self-check the image of its own binary. launch.ChildEnv
 // does not pass it on. A release that does not know the variable hashes its binary instead.
 const imageVariable = "SELF_CHECK_IMAGE"
 
-// Image returns the image of the running self-check. It uses the caller's hash if one was passed.
-func Image() (string, error) {
+// SelfCheckImage returns the image of the running self-check. It uses the caller's hash if one was passed.
+func SelfCheckImage() (string, error) {
 	if image := os.Getenv(imageVariable); image != "" {
 		return image, nil
 	}
-	return digest.Running()
+	return digest.RunningImage()
 }
 
-// RunHashed is like Run, but passes an image that the caller has verified, so that the binary need not hash
+// RunHashedSelfCheck is like RunSelfCheck, but passes an image that the caller has verified, so that the binary need not hash
 // itself. image may be empty.
-func RunHashed(ctx context.Context, next, image string, args []string, limit time.Duration) ([]Report, error) {
+func RunHashedSelfCheck(ctx context.Context, next, image string, args []string, limit time.Duration) ([]SelfCheckReport, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	began := time.Now()
 	stdout, stderr, err := runTrial(ctx, next, image, args)
 	if ctx.Err() == context.DeadlineExceeded {
-		return nil, fmt.Errorf("trial run of %s: no answer within %s%s", next, limit, launch.Tail(stderr))
+		return nil, fmt.Errorf("trial run of %s: no answer within %s%s", next, limit, launch.OutputTail(stderr))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("trial run of %s: %w%s", next, err, launch.Tail(stderr))
+		return nil, fmt.Errorf("trial run of %s: %w%s", next, err, launch.OutputTail(stderr))
 	}
 	all, err := readReports(stdout)
 	if err != nil {
@@ -112,7 +112,7 @@ func RunHashed(ctx context.Context, next, image string, args []string, limit tim
 	return all, nil
 }
 
-func readReports(stdout []byte) (all []Report, err error) {
+func readReports(stdout []byte) (all []SelfCheckReport, err error) {
 	if len(stdout) > outputLimit {
 		return nil, fmt.Errorf("it printed more than %d bytes", outputLimit)
 	}
@@ -130,15 +130,15 @@ func readReports(stdout []byte) (all []Report, err error) {
 	return all, nil
 }
 
-func readReport(stdout []byte) (r Report, err error) {
+func readReport(stdout []byte) (r SelfCheckReport, err error) {
 	var head struct {
 		V int `json:"v"`
 	}
-	if json.Unmarshal(stdout, &head) != nil || head.V < 1 || head.V > Version {
-		head.V = Version // the version that the decoder's error will name
+	if json.Unmarshal(stdout, &head) != nil || head.V < 1 || head.V > SelfCheckVersion {
+		head.V = SelfCheckVersion // the version that the decoder's error will name
 	}
 	if err := strictjson.DecodeVersion(stdout, head.V, &r); err != nil {
-		return r, fmt.Errorf("its output is not a self-check report in a supported format (versions 1 to %d): %w%s", Version, err, launch.Tail(stdout))
+		return r, fmt.Errorf("its output is not a self-check report in a supported format (versions 1 to %d): %w%s", SelfCheckVersion, err, launch.OutputTail(stdout))
 	}
 	if r.Version == "" || r.Image == "" || r.Platform == "" {
 		return r, errors.New("its report lacks the version, image or platform")
@@ -149,8 +149,8 @@ func readReport(stdout []byte) (r Report, err error) {
 func runTrial(ctx context.Context, next, image string, args []string) (stdout, stderr []byte, err error) {
 	for {
 		out, errs := &bounded{limit: outputLimit}, &bounded{limit: outputLimit}
-		cmd := exec.CommandContext(ctx, next, append([]string{"self-check", fmt.Sprintf("--report=%d", Version)}, args...)...)
-		cmd.Env = launch.Env(os.Environ())
+		cmd := exec.CommandContext(ctx, next, append([]string{"self-check", fmt.Sprintf("--report=%d", SelfCheckVersion)}, args...)...)
+		cmd.Env = launch.ChildEnv(os.Environ())
 		if image != "" {
 			cmd.Env = append(cmd.Env, imageVariable+"="+image)
 		}

@@ -13,13 +13,13 @@ import (
 )
 
 func TestReport_ConvertsToOlderVersion(t *testing.T) {
-	full := Report{V: Version, Version: "1", Image: "i", Platform: "p", Digest: "d", Findings: []string{"f"},
+	full := SelfCheckReport{V: SelfCheckVersion, Version: "1", Image: "i", Platform: "p", Digest: "d", Findings: []string{"f"},
 		Replayed: 3, Tried: "t", Steps: []string{"s"}, Capabilities: 5}
-	for asked, want := range map[int]Report{
-		0:           {V: 1, Version: "1", Image: "i", Platform: "p", Digest: "d", Findings: []string{"f"}},
-		1:           {V: 1, Version: "1", Image: "i", Platform: "p", Digest: "d", Findings: []string{"f"}},
-		Version:     full,
-		Version + 1: full,
+	for asked, want := range map[int]SelfCheckReport{
+		0:                    {V: 1, Version: "1", Image: "i", Platform: "p", Digest: "d", Findings: []string{"f"}},
+		1:                    {V: 1, Version: "1", Image: "i", Platform: "p", Digest: "d", Findings: []string{"f"}},
+		SelfCheckVersion:     full,
+		SelfCheckVersion + 1: full,
 	} {
 		if diff := cmp.Diff(want, full.As(asked)); diff != "" {
 			t.Errorf("asked for %d: %s", asked, diff)
@@ -41,7 +41,7 @@ echo '{"v":1,"version":"1","platform":"p","image":"'${` + imageVariable + `:-has
 		t.Fatal(err)
 	}
 	for image, want := range map[string]string{"": "hashed", "sha256:known": "sha256:known"} {
-		got, err := RunHashed(t.Context(), next, image, nil, 5*time.Minute)
+		got, err := RunHashedSelfCheck(t.Context(), next, image, nil, 5*time.Minute)
 		if err != nil || got[0].Image != want {
 			t.Errorf("given %q: %+v, %v", image, got, err)
 		}
@@ -49,13 +49,13 @@ echo '{"v":1,"version":"1","platform":"p","image":"'${` + imageVariable + `:-has
 }
 
 func TestImage_TakenFromEnvironmentOrComputed(t *testing.T) {
-	own, err := digest.Running()
+	own, err := digest.RunningImage()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for given, want := range map[string]string{"": own, "sha256:known": "sha256:known"} {
 		t.Setenv(imageVariable, given)
-		if got, err := Image(); err != nil || got != want {
+		if got, err := SelfCheckImage(); err != nil || got != want {
 			t.Errorf("given %q: %q, %v", given, got, err)
 		}
 	}

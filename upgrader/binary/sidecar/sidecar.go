@@ -19,53 +19,53 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Version is the format version of every sidecar record.
-const Version = 1
+// SidecarVersion is the format version of every sidecar record.
+const SidecarVersion = 1
 
-// Files gives access to the sidecar files of one binary.
-type Files struct {
+// Sidecars gives access to the sidecar files of one binary.
+type Sidecars struct {
 	Executable string // its absolute path, symlinks resolved
 }
 
-// OfRunning returns the Files of the running binary, which may have been replaced or removed since it
+// RunningSidecars returns the Sidecars of the running binary, which may have been replaced or removed since it
 // started.
-func OfRunning() (Files, error) {
+func RunningSidecars() (Sidecars, error) {
 	// os.Executable strips the " (deleted)" that the kernel appends after another file is renamed over the
 	// binary.
 	path, err := os.Executable()
 	if err != nil {
-		return Files{}, fmt.Errorf("find the running executable: %w", err)
+		return Sidecars{}, fmt.Errorf("find the running executable: %w", err)
 	}
 	if resolved, err := filepath.EvalSymlinks(path); err == nil {
 		path = resolved
 	}
-	return Files{path}, nil
+	return Sidecars{path}, nil
 }
 
 // Dir returns the binary's directory.
-func (f Files) Dir() string { return filepath.Dir(f.Executable) }
+func (f Sidecars) Dir() string { return filepath.Dir(f.Executable) }
 
 // Path returns the path of the sidecar file of this kind.
-func (f Files) Path(kind string) string {
+func (f Sidecars) Path(kind string) string {
 	return filepath.Join(f.Dir(), "."+filepath.Base(f.Executable)+"."+kind)
 }
 
 // Previous returns the path of the previous binary, which a rollback restores.
-func (f Files) Previous() string { return f.Path("previous") }
+func (f Sidecars) Previous() string { return f.Path("previous") }
 
 // Next returns the path at which the binary with this image (sha256:<hex>) waits for the swap.
-func (f Files) Next(image string) string {
-	short := strings.TrimPrefix(image, digest.Prefix)
+func (f Sidecars) Next(image string) string {
+	short := strings.TrimPrefix(image, digest.ImagePrefix)
 	return f.Path("next-" + short[:min(12, len(short))])
 }
 
 // Part creates a temporary file, to be renamed once complete.
-func (f Files) Part() (*os.File, error) {
+func (f Sidecars) Part() (*os.File, error) {
 	return os.CreateTemp(f.Dir(), filepath.Base(f.Path("part-*")))
 }
 
 // Temp writes raw to a synced temporary file and returns its path.
-func (f Files) Temp(raw []byte) (path string, err error) {
+func (f Sidecars) Temp(raw []byte) (path string, err error) {
 	part, err := f.Part()
 	if err != nil {
 		return "", err
@@ -78,7 +78,7 @@ func (f Files) Temp(raw []byte) (path string, err error) {
 }
 
 // Write atomically replaces the file of this kind with record. Only the owner may read it.
-func (f Files) Write(kind string, record any) error {
+func (f Sidecars) Write(kind string, record any) error {
 	raw, err := json.MarshalIndent(record, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", f.Path(kind), err)
@@ -96,13 +96,13 @@ func (f Files) Write(kind string, record any) error {
 
 // Read decodes the file of this kind into record; found is false if there is none. Another version, an
 // unknown field or trailing data is an error, so that a partly understood record is never acted on.
-func (f Files) Read(kind string, record any) (found bool, err error) {
+func (f Sidecars) Read(kind string, record any) (found bool, err error) {
 	raw, err := os.ReadFile(f.Path(kind))
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
 	}
 	if err == nil {
-		err = strictjson.DecodeVersion(raw, Version, record)
+		err = strictjson.DecodeVersion(raw, SidecarVersion, record)
 	}
 	if err != nil {
 		return false, fmt.Errorf("read %s: %w", f.Path(kind), err)
@@ -111,7 +111,7 @@ func (f Files) Read(kind string, record any) (found bool, err error) {
 }
 
 // Drop removes one file, if it is there.
-func (f Files) Drop(kind string) error {
+func (f Sidecars) Drop(kind string) error {
 	err := os.Remove(f.Path(kind))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -124,7 +124,7 @@ func (f Files) Drop(kind string) error {
 
 // Sweep removes the files that match pattern (a kind, or a prefix followed by "*"), except the paths in keep.
 // It avoids filepath.Glob because the directory's name may contain metacharacters.
-func (f Files) Sweep(pattern string, keep []string) error {
+func (f Sidecars) Sweep(pattern string, keep []string) error {
 	entries, err := os.ReadDir(f.Dir())
 	if err != nil {
 		return fmt.Errorf("remove leftover files beside the executable: %w", err)
@@ -154,7 +154,7 @@ func (f Files) Sweep(pattern string, keep []string) error {
 const lockLimit = 30 * time.Second
 
 // Locked runs do while holding the lock on the directory.
-func (f Files) Locked(do func() error) error {
+func (f Sidecars) Locked(do func() error) error {
 	d, err := os.Open(f.Dir())
 	if err != nil {
 		return fmt.Errorf("lock the directory of the executable: %w", err)

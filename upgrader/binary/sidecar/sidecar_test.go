@@ -13,7 +13,7 @@ import (
 // The wait for the lock needs a timeout: any user who can read the directory can lock it, and a member is out
 // of service during a swap.
 func TestLocked_TimesOut(t *testing.T) {
-	files := Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
+	files := Sidecars{Executable: filepath.Join(t.TempDir(), "theseusd")}
 	other, err := os.Open(files.Dir())
 	if err != nil {
 		t.Fatal(err)

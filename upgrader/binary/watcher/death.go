@@ -87,7 +87,7 @@ func (w *watcher) restore(reason string) error {
 	if err == nil {
 		return nil
 	}
-	if at, hashErr := digest.Of(w.path); hashErr != nil || at != w.attempt.OldImage {
+	if at, hashErr := digest.ImageOf(w.path); hashErr != nil || at != w.attempt.OldImage {
 		return err
 	}
 	w.log.Error("could not record that the previous binary was restored", "error", err)
@@ -97,11 +97,11 @@ func (w *watcher) restore(reason string) error {
 // runningDaemon returns the process that holds the data directory's lock, or nil.
 func (w *watcher) runningDaemon() (*process, error) {
 	for range 100 {
-		pid, held, err := filelock.Holder(w.attempt.DataDir)
+		pid, held, err := filelock.LockHolder(w.attempt.DataDir)
 		if err != nil || !held {
 			return nil, err
 		}
-		if filelock.Alive(pid) {
+		if filelock.ProcessAlive(pid) {
 			return find(pid)
 		}
 		time.Sleep(launch.BusyPause) // the daemon has the lock but has not written its pid yet
@@ -128,7 +128,7 @@ func (w *watcher) startWithRetry(ctx context.Context) (*process, error) {
 	defer cancel()
 	for {
 		p, err := w.start()
-		if err == nil || !launch.Passing(err) || !launch.Pause(ctx, pollInterval) {
+		if err == nil || !launch.TransientError(err) || !launch.Pause(ctx, pollInterval) {
 			return p, err
 		}
 	}
@@ -152,7 +152,7 @@ func (w *watcher) await(ctx context.Context) (*process, error) {
 // revertAndStart restores and starts the old binary. It returns an error if the old binary is already
 // installed: then the new build is not the cause, and another start would not help.
 func (w *watcher) revertAndStart(ctx context.Context, reason string) (*process, error) {
-	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage {
+	if at, err := digest.ImageOf(w.path); err == nil && at == w.attempt.OldImage {
 		return nil, fmt.Errorf("the previous executable is already installed, and it fails too: %s", reason)
 	}
 	w.log.Error("restoring the previous binary", "reason", reason)

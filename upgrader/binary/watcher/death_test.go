@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	if dir == "" {
 		os.Exit(m.Run())
 	}
-	lock, err := filelock.DataDir(dir)
+	lock, err := filelock.LockDataDir(dir)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -54,7 +54,7 @@ func TestRevert_KillsDaemonStartedBeforeRestore(t *testing.T) {
 	}
 
 	path, why := filepath.Join(dir, "theseusd"), ""
-	w := &watcher{path: path, records: attempt.Beside(path), log: slog.New(slog.DiscardHandler),
+	w := &watcher{path: path, records: attempt.AttemptsBeside(path), log: slog.New(slog.DiscardHandler),
 		attempt: attempt.Attempt{DataDir: dir, Supervised: true},
 		putBack: func(at, reason string) error { why = at + ": " + reason; return nil }}
 	if _, err := w.revertAndStart(t.Context(), "it is bad"); err != nil || why != path+": it is bad" {
@@ -68,7 +68,7 @@ func TestRevert_KillsDaemonStartedBeforeRestore(t *testing.T) {
 
 func TestWatcher_RestartsDespiteUnwritableRecords(t *testing.T) {
 	dir := t.TempDir()
-	records := attempt.Beside(filepath.Join(dir, "theseusd"))
+	records := attempt.AttemptsBeside(filepath.Join(dir, "theseusd"))
 	if err := os.Mkdir(filepath.Join(dir, ".theseusd.ends"), 0o700); err != nil { // makes writes fail, as a full disk would
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestWatcher_RestartsDespiteUnwritableRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := &watcher{path: os.Args[0], records: records, log: slog.New(slog.DiscardHandler), attempt: attempt.Attempt{DataDir: dir,
-		Start: launch.Start{Argv: []string{"theseusd"}, Env: []string{lockDirEnv + "=" + dir}, Dir: dir}}}
+		Start: launch.Invocation{Argv: []string{"theseusd"}, Env: []string{lockDirEnv + "=" + dir}, Dir: dir}}}
 	next, err := w.handleDeath(t.Context(), &process{cmd: died})
 	if err != nil || next == nil {
 		t.Fatalf("the daemon was not restarted: %v", err)
@@ -88,8 +88,8 @@ func TestWatcher_RestartsDespiteUnwritableRecords(t *testing.T) {
 // Clients wait on these sockets between two daemons, so a retry must not close them.
 func TestRun_RetryKeepsSockets(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "theseusd")
-	a := attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, Deadline: "1m"}
-	w := &watcher{path: path, records: attempt.Beside(path), log: slog.New(slog.DiscardHandler), attempt: a,
+	a := attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1, Deadline: "1m"}
+	w := &watcher{path: path, records: attempt.AttemptsBeside(path), log: slog.New(slog.DiscardHandler), attempt: a,
 		held: map[string]*os.File{"api": nil}, monitor: monitor{isNew: true, silent: time.Hour}}
 	ctx, cancel := context.WithCancel(t.Context())
 	w.putBack = func(string, string) error { cancel(); return errors.New("the disk is full") }

@@ -23,7 +23,7 @@ import (
 // binary if the new one cannot be executed or has died three times.
 //
 // Units and run scripts outlive versions, so the arguments (--binary PATH) must not change.
-func Heal(args []string, putBack PutBack, log *slog.Logger) error {
+func Heal(args []string, putBack WatcherPutBack, log *slog.Logger) error {
 	f := flag.NewFlagSet("heal", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	path := f.String("binary", "", "path of the executable that is about to be started")
@@ -35,7 +35,7 @@ func Heal(args []string, putBack PutBack, log *slog.Logger) error {
 		return fmt.Errorf("heal: %w", err)
 	}
 	*path = followLinks(*path)
-	records := attempt.Beside(*path)
+	records := attempt.AttemptsBeside(*path)
 	a, open, err := records.Attempt()
 	if err == nil && open {
 		h := &healer{*path, records, putBack, log.With("upgrade", a.Upgrade, "attempt", a.Number)}
@@ -70,16 +70,16 @@ func followLinks(path string) string {
 // healer decides, before a supervised start, whether to restore the previous binary.
 type healer struct {
 	path    string // of the binary
-	records attempt.Records
-	putBack PutBack
+	records attempt.Attempts
+	putBack WatcherPutBack
 	log     *slog.Logger
 }
 
 func (h *healer) decide(a attempt.Attempt) error {
-	if _, held, err := filelock.Holder(a.DataDir); err != nil || held {
+	if _, held, err := filelock.LockHolder(a.DataDir); err != nil || held {
 		return err // a daemon is already running; this second start will exit
 	}
-	at, err := digest.Of(h.path)
+	at, err := digest.ImageOf(h.path)
 	if err == nil && at != a.OldImage && at != a.NewImage {
 		h.log.Warn("the installed binary does not belong to this attempt; leaving it unchanged", "image", at)
 		return nil
@@ -109,7 +109,7 @@ func (h *healer) decide(a attempt.Attempt) error {
 // restoredWithoutVerdict reports whether a process restored the old binary but was killed before writing the
 // verdict. It assumes so if the new binary was swapped in and has died maxDeaths times.
 func (h *healer) restoredWithoutVerdict(a attempt.Attempt, v attempt.Verdict) bool {
-	_, err := os.Lstat(sidecar.Files{Executable: h.path}.Next(a.NewImage))
+	_, err := os.Lstat(sidecar.Sidecars{Executable: h.path}.Next(a.NewImage))
 	return v.Deaths >= maxDeaths && errors.Is(err, os.ErrNotExist)
 }
 
@@ -117,9 +117,9 @@ func (h *healer) restoredWithoutVerdict(a attempt.Attempt, v attempt.Verdict) bo
 // it; it is killed at once.
 func checkExecutable(path string) error {
 	cmd := exec.Command(path, "--version")
-	cmd.Env = launch.Env(os.Environ())
+	cmd.Env = launch.ChildEnv(os.Environ())
 	err := cmd.Start()
-	if err != nil && launch.Passing(err) {
+	if err != nil && launch.TransientError(err) {
 		return nil // transient; the real start will show whether it works
 	}
 	if err != nil {

@@ -123,7 +123,7 @@ func (s *monitor) restarted() {
 // replace restores the old binary and then kills the hung process. The order ensures that the next start runs
 // the old binary.
 func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (*process, error) {
-	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage && !w.reverting {
+	if at, err := digest.ImageOf(w.path); err == nil && at == w.attempt.OldImage && !w.reverting {
 		w.log.Error("the daemon is failing, but not because of a new binary", "pid", daemon.pid, "reason", reason)
 		w.monitor = monitor{lastPoll: time.Now()}
 		return daemon, nil

@@ -210,8 +210,8 @@ func TestMonitor_ToleratesCPUStarvation(t *testing.T) {
 // A stopping daemon sends no heartbeats while it drains its clients and transfers leadership. That is not a
 // hang.
 func TestMonitor_StoppingDaemonExempt(t *testing.T) {
-	a := attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, Deadline: testDeadline.String()}
-	w := &watcher{attempt: a, records: attempt.Beside(filepath.Join(t.TempDir(), "theseusd")), monitor: monitor{isNew: true, silent: time.Hour}}
+	a := attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1, Deadline: testDeadline.String()}
+	w := &watcher{attempt: a, records: attempt.AttemptsBeside(filepath.Join(t.TempDir(), "theseusd")), monitor: monitor{isNew: true, silent: time.Hour}}
 	if err := w.records.Begin(a); err != nil || w.failureReason(os.Getpid()) == "" {
 		t.Errorf("an hour without heartbeats is not a failure: %v", err)
 	}

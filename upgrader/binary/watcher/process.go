@@ -26,7 +26,7 @@ type process struct {
 	fd  *os.File
 	cmd *exec.Cmd // if the watcher started it
 
-	number int // index among the attempt's daemons; see attempt.Records.Judge
+	number int // index among the attempt's daemons; see attempt.Attempts.Judge
 }
 
 // find opens a process that the watcher did not start. It returns nil if the process is gone.

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Continue sends SIGCONT to the watchers of the binary at path. A stopped one would watch nothing, and keep the
+// ContinueWatchers sends SIGCONT to the watchers of the binary at path. A stopped one would watch nothing, and keep the
 // API's port from the next daemon. The signal has no effect on a process that runs.
-func Continue(path string) (found bool) { return len(ContinueKnown(path, nil)) > 0 }
+func ContinueWatchers(path string) (found bool) { return len(ContinueKnownWatcher(path, nil)) > 0 }
 
-// ContinueKnown is like Continue, and returns the watchers' PIDs. Given those, it searches all processes only if one of them has ended.
-func ContinueKnown(path string, known []int) []int {
+// ContinueKnownWatcher is like ContinueWatchers, and returns the watchers' PIDs. Given those, it searches all processes only if one of them has ended.
+func ContinueKnownWatcher(path string, known []int) []int {
 	if found := continueAmong(path, known); len(found) > 0 && len(found) == len(known) {
 		return found
 	}

@@ -23,12 +23,12 @@ type Standby struct {
 // binary.
 const standbyFlag = "--standby"
 
-// StandBy starts a standby watcher in the background; see Start. The caller must call End or Follow.
+// StandBy starts a standby watcher in the background; see StartWatcher. The caller must call End or Follow.
 func StandBy(path string, sockets map[string]syscall.Conn) *Standby {
 	s := &Standby{started: make(chan struct{})}
 	go func() {
 		defer close(s.started)
-		s.conn, s.err = start(path, digest.Self, sockets, standbyFlag)
+		s.conn, s.err = start(path, digest.SelfPath, sockets, standbyFlag)
 	}()
 	return s
 }

@@ -31,29 +31,29 @@ const (
 	readyBusy    = "watched already" // by another watcher of the same attempt
 )
 
-// Resume starts a watcher from the previous binary if an attempt is open and has none. The daemon calls it at
+// ResumeWatcher starts a watcher from the previous binary if an attempt is open and has none. The daemon calls it at
 // startup, and every few seconds during an attempt.
-func Resume(path string) error {
-	a, open, err := attempt.Beside(path).Attempt()
+func ResumeWatcher(path string) error {
+	a, open, err := attempt.AttemptsBeside(path).Attempt()
 	if err != nil || !open || watched(path) {
 		return err
 	}
 	adopted := adopt(path, a)
-	return errors.Join(adopted, Start(path, sidecar.Files{Executable: path}.Previous(), nil)) // no sockets: an older binary may not support them
+	return errors.Join(adopted, StartWatcher(path, sidecar.Sidecars{Executable: path}.Previous(), nil)) // no sockets: an older binary may not support them
 }
 
 // adopt updates the boot ID of an attempt that began before a reboot, if the new binary is installed. This is
 // needed because watchers of earlier releases ignore an attempt from another boot.
 func adopt(path string, a attempt.Attempt) error {
-	boot, err := attempt.Boot()
+	boot, err := attempt.BootID()
 	if err != nil || a.Kernel == boot {
 		return err
 	}
-	if at, err := digest.Of(path); err != nil || at != a.NewImage {
+	if at, err := digest.ImageOf(path); err != nil || at != a.NewImage {
 		return err
 	}
 	a.Kernel = boot
-	if err := attempt.Beside(path).Begin(a); err != nil {
+	if err := attempt.AttemptsBeside(path).Begin(a); err != nil {
 		return fmt.Errorf("continue the attempt after a reboot: %w", err)
 	}
 	return nil
@@ -62,18 +62,18 @@ func adopt(path string, a attempt.Attempt) error {
 // watched reports whether the attempt has a live watcher, as is normal after an exec. Checking first avoids
 // starting two needless processes.
 func watched(path string) bool {
-	record, err := os.Open(attempt.Beside(path).Path())
+	record, err := os.Open(attempt.AttemptsBeside(path).Path())
 	if err != nil {
 		return false
 	}
 	defer record.Close()
 	// A shared lock detects the watcher's exclusive one, and is released when the file is closed.
-	return errors.Is(filelock.Take(record, unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
+	return errors.Is(filelock.Flock(record, unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// Start runs the executable at the path code as a watcher of this process, whose own binary is at path. It
+// StartWatcher runs the executable at the path code as a watcher of this process, whose own binary is at path. It
 // returns once the watcher is monitoring. The watcher keeps sockets open for each daemon that it starts.
-func Start(path, code string, sockets map[string]syscall.Conn) error {
+func StartWatcher(path, code string, sockets map[string]syscall.Conn) error {
 	conn, err := start(path, code, sockets)
 	if err == nil {
 		err = awaitReady(conn)
@@ -93,11 +93,11 @@ func start(path, code string, sockets map[string]syscall.Conn, flags ...string) 
 	}
 	self := os.NewFile(uintptr(fd), "pidfd")
 	defer self.Close()
-	held, err := launch.Copies(sockets)
+	held, err := launch.CopySockets(sockets)
 	if err != nil {
 		return nil, err
 	}
-	defer launch.Close(held)
+	defer launch.CloseSockets(held)
 	flags = append(flags, "--detach")
 	for conn, err = detach(path, code, self, held, flags); launch.Interrupted(err); {
 		conn, err = detach(path, code, self, held, flags)
@@ -150,7 +150,7 @@ func socketPair() (mine, theirs *os.File, err error) {
 func command(path, code string, pid int, self, ready *os.File, held map[string]*os.File) (*exec.Cmd, error) {
 	cmd := exec.Command(code, "watch", "--binary", path, "--pid", strconv.Itoa(pid))
 	cmd.Args[0] = path
-	cmd.Env = launch.Env(os.Environ())
+	cmd.Env = launch.ChildEnv(os.Environ())
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.ExtraFiles = []*os.File{self, ready}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

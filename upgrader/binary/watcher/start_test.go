@@ -19,11 +19,11 @@ import (
 // Resume must not start a second watcher, which would delay the daemon's start after a swap.
 func TestResume_OnlyWithoutWatcher(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "theseusd") // there is no previous binary, so starting a watcher fails
-	records := attempt.Beside(path)
-	if err := records.Begin(attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1}); err != nil {
+	records := attempt.AttemptsBeside(path)
+	if err := records.Begin(attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1}); err != nil {
 		t.Fatal(err)
 	}
-	if err := Resume(path); err == nil {
+	if err := ResumeWatcher(path); err == nil {
 		t.Error("Resume did not start the missing watcher")
 	}
 	record, err := os.Open(records.Path()) // locked below, as a watcher would
@@ -31,10 +31,10 @@ func TestResume_OnlyWithoutWatcher(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer record.Close()
-	if err := filelock.Take(record, unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := filelock.Flock(record, unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		t.Fatal(err)
 	}
-	if err := Resume(path); err != nil {
+	if err := ResumeWatcher(path); err != nil {
 		t.Errorf("Resume started a second watcher: %v", err)
 	}
 }

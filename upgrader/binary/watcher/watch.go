@@ -19,8 +19,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// PutBack restores the previous binary at path and records the reason. It must be idempotent.
-type PutBack func(path, reason string) error
+// WatcherPutBack restores the previous binary at path and records the reason. It must be idempotent.
+type WatcherPutBack func(path, reason string) error
 
 // Watch implements `theseusd watch`, which the daemon starts in Arm; args are the subcommand's arguments.
 // While the attempt is open, Watch monitors the daemon and restarts it when it dies. It restores the old
@@ -28,7 +28,7 @@ type PutBack func(path, reason string) error
 // ctx is done, or nothing is left to monitor.
 //
 // It keeps the client listener open, so that clients wait while there is no daemon.
-func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger) error {
+func Watch(ctx context.Context, args []string, putBack WatcherPutBack, log *slog.Logger) error {
 	var path string
 	var pid int
 	var detach, standby bool
@@ -55,7 +55,7 @@ func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger
 	}
 	held := inherited.Rest()
 	if detach {
-		cmd, err := command(path, digest.Self, pid, self, ready, held)
+		cmd, err := command(path, digest.SelfPath, pid, self, ready, held)
 		if err != nil {
 			return fmt.Errorf("watch: %w", err)
 		}
@@ -67,7 +67,7 @@ func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger
 	if standby && !awaitBegin(ctx, ready) {
 		return nil
 	}
-	w := &watcher{path: path, records: attempt.Beside(path), putBack: putBack, log: log, held: held}
+	w := &watcher{path: path, records: attempt.AttemptsBeside(path), putBack: putBack, log: log, held: held}
 	return w.watch(ctx, &process{pid: pid, fd: self}, ready)
 }
 
@@ -98,8 +98,8 @@ func sendReady(ready *os.File, word string) error {
 // watcher monitors the daemon during one attempt.
 type watcher struct {
 	path    string // of the binary
-	records attempt.Records
-	putBack PutBack
+	records attempt.Attempts
+	putBack WatcherPutBack
 	log     *slog.Logger
 
 	attempt attempt.Attempt
@@ -125,7 +125,7 @@ func (w *watcher) lockAttempt() (held bool, err error) {
 	var open bool
 	w.attempt, open, err = w.records.Attempt()
 	if err == nil && open && w.attemptOpen() {
-		err = filelock.Take(w.record, unix.LOCK_EX|unix.LOCK_NB)
+		err = filelock.Flock(w.record, unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
 			w.startTimeout = w.records.StartOf(w.attempt.NewImage)
 			return true, nil
@@ -180,7 +180,7 @@ func (w *watcher) run(ctx context.Context, daemon *process) error {
 
 // release closes the sockets. A daemon that the watcher did not start must be able to open its own sockets.
 func (w *watcher) release() {
-	launch.Close(w.held)
+	launch.CloseSockets(w.held)
 	w.held = nil
 }
 

@@ -30,32 +30,32 @@ type Agent struct {
 	Executor    *executor.Executor
 	Services    *services.Agent
 	Patching    *patching.Agent
-	Inventory   *inventory.Watcher
-	Maintenance *maintenance.Agent
+	Inventory   *inventory.Inventory
+	Maintenance *maintenance.Maintenance
 	Baselines   *baseline.Keeper
 }
 
 // New returns an Agent, and registers its handlers for calls from other members. Call Run and WatchHost too.
 func New(c *local.Config) *Agent {
 	c.Poll = cmp.Or(c.Poll, time.Second)
-	baselines := baseline.New(c)
+	baselines := baseline.NewBaselineKeeper(c)
 	a := &Agent{Monitor: monitor.New(c), Baselines: baselines}
 	a.Services = services.New(c, a.Monitor, baselines.CheckRepaired)
-	a.Inventory = inventory.New(c, a.Monitor, baselines)
+	a.Inventory = inventory.NewInventory(c, a.Monitor, baselines)
 	a.Patching = patching.New(c, a.Monitor, baselines, a.Inventory)
-	a.Executor = executor.New(c, a.Monitor, map[string]executor.Kind{
-		serviceupgrade.Kind.ID: a.Services,
-		servicerestart.Kind.ID: a.Services,
-		hostrun.Kind.ID:        a.Patching,
+	a.Executor = executor.NewExecutor(c, a.Monitor, map[string]executor.Kind{
+		serviceupgrade.ServiceUpgrade.ID: a.Services,
+		servicerestart.ServiceRestart.ID: a.Services,
+		hostrun.Kind.ID:                  a.Patching,
 	})
-	a.Maintenance = maintenance.New(a.Executor, baselines, a.Inventory)
+	a.Maintenance = maintenance.NewMaintenance(a.Executor, baselines, a.Inventory)
 	return a
 }
 
 // Hosts returns the parts that the requests about hosts need.
 func (a *Agent) Hosts() hosts.Agents {
 	return struct {
-		*inventory.Watcher
+		*inventory.Inventory
 		*patching.Agent
 	}{a.Inventory, a.Patching}
 }

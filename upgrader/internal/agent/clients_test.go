@@ -18,33 +18,33 @@ import (
 
 // fakeLogin is the only client check of a machine.
 type fakeLogin struct {
-	result      func() clientcheck.Result // nil passes
-	failed      int                       // the tries that have not passed
+	result      func() clientcheck.CheckResult // nil passes
+	failed      int                            // the tries that have not passed
 	customDrain bool
 	tries       int
-	alter       func(*clientcheck.Report) // if set, modifies each report
+	alter       func(*clientcheck.CheckReport) // if set, modifies each report
 
-	pages func(clientcheck.Selection) clientcheck.List // if set, takes the place of the login
+	pages func(clientcheck.CheckSelection) clientcheck.CheckList // if set, takes the place of the login
 }
 
-func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.Selection) (clientcheck.Report, error) {
+func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.CheckSelection) (clientcheck.CheckReport, error) {
 	defer h.lock()()
 	if h.login.pages != nil {
-		return clientcheck.Report{Checks: h.login.pages(s)}, nil
+		return clientcheck.CheckReport{Checks: h.login.pages(s)}, nil
 	}
-	c := clientcheck.Check{Step: "the login", Target: h.name, Result: clientcheck.Passed}
+	c := clientcheck.ClientCheck{Step: "the login", Target: h.name, Result: clientcheck.CheckPassed}
 	if !s.Includes(c) {
-		return clientcheck.Report{}, nil
+		return clientcheck.CheckReport{}, nil
 	}
 	if h.login.result != nil {
 		c.Result = h.login.result()
 	}
-	if c.Result != clientcheck.Passed {
+	if c.Result != clientcheck.CheckPassed {
 		c.Detail = "no"
 		h.login.failed++
 	}
 	h.login.tries++
-	report := clientcheck.Report{Checks: clientcheck.List{c}}
+	report := clientcheck.CheckReport{Checks: clientcheck.CheckList{c}}
 	if h.login.alter != nil {
 		h.login.alter(&report)
 	}
@@ -52,16 +52,16 @@ func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.Selectio
 }
 
 // failLogin gives db a recipe. Its login on a host has a result while a condition holds.
-func (w *world) failLogin(name string, result clientcheck.Result, while func() bool) {
+func (w *world) failLogin(name string, result clientcheck.CheckResult, while func() bool) {
 	for _, m := range w.members {
 		m.recipe = "pgbouncer"
 	}
 	w.options.Deadline = 10 * time.Minute
-	w.host(name).login.result = func() clientcheck.Result {
+	w.host(name).login.result = func() clientcheck.CheckResult {
 		if while() {
 			return result
 		}
-		return clientcheck.Passed
+		return clientcheck.CheckPassed
 	}
 }
 
@@ -75,7 +75,7 @@ func forever() bool { return true }
 func (w *world) healthy(name string) bool { return w.picture.Members[name].Instance("db").Healthy }
 
 func TestClients_LostInPatch(t *testing.T) {
-	for _, result := range clientcheck.Failures {
+	for _, result := range clientcheck.CheckFailures {
 		run(t, string(result), 3, func(w *world) {
 			w.host("n2").system.keeps = true
 			w.failLogin("n2", result, w.between("n2", "patch", "reinstall"))
@@ -91,7 +91,7 @@ func TestClients_LostInPatch(t *testing.T) {
 func TestClients_OneFailureBeforeTurn(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		patched := w.between("n2", "patch", "")
-		w.failLogin("n2", clientcheck.Failed, func() bool { return w.host("n2").login.failed == 0 || patched() })
+		w.failLogin("n2", clientcheck.CheckFailed, func() bool { return w.host("n2").login.failed == 0 || patched() })
 		w.runOnHosts(patchHosts)
 		w.expectRow("n2", model.StepFailed, "the login at n2 fails")
 	})
@@ -99,7 +99,7 @@ func TestClients_OneFailureBeforeTurn(t *testing.T) {
 
 func TestClients_LostInUpgrade(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.failLogin("n1", clientcheck.Failed, func() bool { return w.host("n1").image == "new" })
+		w.failLogin("n1", clientcheck.CheckFailed, func() bool { return w.host("n1").image == "new" })
 		w.roll()
 		w.expectRow("n1", model.StepReverted, "the login at n1 fails")
 		w.expectImages("old old old")
@@ -110,7 +110,7 @@ func TestClients_LostInUpgrade(t *testing.T) {
 func TestClients_UnhealthyUntilRepaired(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n2 := w.host("n2")
-		w.failLogin("n2", clientcheck.Failed, w.between("n2", "patch", ""))
+		w.failLogin("n2", clientcheck.CheckFailed, w.between("n2", "patch", ""))
 		w.runOnHosts(patchHosts)
 		n2.current.kill()
 		n2.boot()
@@ -128,7 +128,7 @@ func TestClients_UnhealthyUntilRepaired(t *testing.T) {
 func TestClients_FewRefusedLogins(t *testing.T) {
 	run(t, "wrong from the start", 3, func(w *world) {
 		w.leaders = nil
-		w.failLogin("n2", clientcheck.Refused, forever)
+		w.failLogin("n2", clientcheck.CheckRefused, forever)
 		w.planFindings()
 		w.expectText("plan", fmt.Sprint(w.planFindings()), "db on n2: the login at n2 does not count")
 		w.runOnHosts(patchHosts)
@@ -138,7 +138,7 @@ func TestClients_FewRefusedLogins(t *testing.T) {
 		expect(w, "refused logins", w.host("n2").login.failed, 1)
 	})
 	run(t, "refused by the update", 3, func(w *world) {
-		w.failLogin("n2", clientcheck.Refused, w.between("n2", "patch", ""))
+		w.failLogin("n2", clientcheck.CheckRefused, w.between("n2", "patch", ""))
 		w.runOnHosts(patchHosts)
 		w.wait(9 * time.Minute)
 		expect(w, "refused logins", w.host("n2").login.failed, 2)
@@ -148,23 +148,23 @@ func TestClients_FewRefusedLogins(t *testing.T) {
 func TestClients_CustomDrain(t *testing.T) {
 	run(t, "turns the check away", 3, func(w *world) {
 		w.host("n2").login.customDrain = true
-		w.failLogin("n2", clientcheck.Failed, w.between("n2", "drain@old", "undrain@old"))
+		w.failLogin("n2", clientcheck.CheckFailed, w.between("n2", "drain@old", "undrain@old"))
 		w.runOnHosts(patchHosts)
 		w.expectCompleted()
 	})
 	run(t, "hides a loss", 3, func(w *world) {
 		w.host("n2").login.customDrain = true
-		w.failLogin("n2", clientcheck.Failed, w.between("n2", "drain@old", ""))
+		w.failLogin("n2", clientcheck.CheckFailed, w.between("n2", "drain@old", ""))
 		w.runOnHosts(patchHosts)
 		w.expectRow("n2", model.StepFailed, "the login at n2 fails")
 	})
 }
 
 func TestClients_LostInBake(t *testing.T) {
-	for result, want := range map[clientcheck.Result]model.Phase{
-		clientcheck.Failed:    model.PhaseFailed,
-		clientcheck.Refused:   model.PhaseRolling, // a person may have changed the password
-		clientcheck.Unreached: model.PhaseRolling,
+	for result, want := range map[clientcheck.CheckResult]model.Phase{
+		clientcheck.CheckFailed:    model.PhaseFailed,
+		clientcheck.CheckRefused:   model.PhaseRolling, // a person may have changed the password
+		clientcheck.CheckUnreached: model.PhaseRolling,
 	} {
 		run(t, string(result), 3, func(w *world) {
 			broken := false
@@ -186,7 +186,7 @@ func TestClients_LostInBake(t *testing.T) {
 func TestClients_LostAfterPatch(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		broken := false
-		w.failLogin("n2", clientcheck.Refused, func() bool { return broken })
+		w.failLogin("n2", clientcheck.CheckRefused, func() bool { return broken })
 		w.offer(breakable)
 		w.host("n2").system.links = host.Links{Daemons: map[string]host.Link{"db": {Own: []string{"db"}}}}
 		w.runOnHosts(patchHosts)
@@ -202,7 +202,7 @@ func TestClients_LostAfterPatch(t *testing.T) {
 // deafSuccessor makes n2 the leader, whose successor n1 serves no client.
 func (w *world) deafSuccessor() {
 	w.leaders = []string{"n2"}
-	w.failLogin("n1", clientcheck.Failed, forever)
+	w.failLogin("n1", clientcheck.CheckFailed, forever)
 }
 
 func TestClients_PathAfterHandOver(t *testing.T) {
@@ -251,8 +251,8 @@ func TestClients_PathAfterHandOver(t *testing.T) {
 func TestClients_NoSuccessorServes(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		broken := true
-		w.failLogin("n1", clientcheck.Refused, func() bool { return broken })
-		w.failLogin("n2", clientcheck.Refused, func() bool { return broken })
+		w.failLogin("n1", clientcheck.CheckRefused, func() bool { return broken })
+		w.failLogin("n2", clientcheck.CheckRefused, func() bool { return broken })
 		w.enter("n3", true)
 		w.expectMaintenance(model.MaintenanceEntering, "n3 keeps the leadership; run `theseus host maintenance exit n3`")
 		expect(w, "hand-overs", w.hostsOf("hand-over@old"), "")
@@ -271,14 +271,16 @@ func TestClients_NoSuccessorServes(t *testing.T) {
 func never() bool { return false }
 
 // alterChecks gives db a recipe, whose reports on a host pass through alter.
-func (w *world) alterChecks(name string, alter func(*clientcheck.Report)) {
-	w.failLogin(name, clientcheck.Failed, never)
+func (w *world) alterChecks(name string, alter func(*clientcheck.CheckReport)) {
+	w.failLogin(name, clientcheck.CheckFailed, never)
 	w.host(name).login.alter = alter
 }
 
-func timedOut(r *clientcheck.Report) { *r = clientcheck.Report{Unknown: "timed out"} }
+func timedOut(r *clientcheck.CheckReport) { *r = clientcheck.CheckReport{Unknown: "timed out"} }
 
-func oldHelper(r *clientcheck.Report) { *r = clientcheck.Report{Unknown: "too old", Unsupported: true} }
+func oldHelper(r *clientcheck.CheckReport) {
+	*r = clientcheck.CheckReport{Unknown: "too old", Unsupported: true}
+}
 
 func (w *world) warningsOf(name string) string {
 	return strings.Join(w.upgrade().Member(name).Host.Warnings, "; ")
@@ -302,7 +304,7 @@ func TestClients_UnknownBeforeTurn(t *testing.T) {
 }
 
 func TestClients_UnknownAtSuccessor(t *testing.T) {
-	enter := func(w *world, alter func(*clientcheck.Report)) {
+	enter := func(w *world, alter func(*clientcheck.CheckReport)) {
 		w.leaders = []string{"n2"}
 		w.alterChecks("n1", alter)
 		w.enter("n2", false)
@@ -330,19 +332,19 @@ func TestClients_BalancerAfterHandOver(t *testing.T) {
 	const old, next, other = "127.0.0.1:5432", "198.51.100.1:5432", "127.0.0.1:6379"
 	for name, c := range map[string]struct {
 		before, after string
-		result        clientcheck.Result
+		result        clientcheck.CheckResult
 		fault         string
 	}{
-		"follows":            {old, next, clientcheck.Passed, ""},
-		"of another service": {other, other, clientcheck.Passed, ""},
-		"fails":              {old, next, clientcheck.Unreached, "a query at front fails"},
-		"stays":              {old, old, clientcheck.Passed, "still sends its clients to n2"},
-		"uses both":          {old, next + " " + old, clientcheck.Passed, "still sends its clients to n2"},
+		"follows":            {old, next, clientcheck.CheckPassed, ""},
+		"of another service": {other, other, clientcheck.CheckPassed, ""},
+		"fails":              {old, next, clientcheck.CheckUnreached, "a query at front fails"},
+		"stays":              {old, old, clientcheck.CheckPassed, "still sends its clients to n2"},
+		"uses both":          {old, next + " " + old, clientcheck.CheckPassed, "still sends its clients to n2"},
 	} {
 		run(t, name, 3, func(w *world) {
 			w.leaders = []string{"n2"}
-			w.alterChecks("n2", func(r *clientcheck.Report) {
-				front := clientcheck.Check{Step: "a query", Target: "front", Result: clientcheck.Passed, Servers: []string{c.before}}
+			w.alterChecks("n2", func(r *clientcheck.CheckReport) {
+				front := clientcheck.ClientCheck{Step: "a query", Target: "front", Result: clientcheck.CheckPassed, Servers: []string{c.before}}
 				if w.leaders[0] != "n2" {
 					front.Result = c.result
 					front.Servers = strings.Fields(c.after)
@@ -387,8 +389,8 @@ func TestClients_AddressComesBack(t *testing.T) {
 
 func TestClients_OnlyUndrainFails(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.failLogin("n1", clientcheck.Failed, forever)
-		w.failLogin("n2", clientcheck.Failed, forever)
+		w.failLogin("n1", clientcheck.CheckFailed, forever)
+		w.failLogin("n2", clientcheck.CheckFailed, forever)
 		w.host("n3").fails["undrain"] = always
 		w.enter("n3", false)
 		w.wait(10 * time.Minute)
@@ -398,7 +400,7 @@ func TestClients_OnlyUndrainFails(t *testing.T) {
 
 func TestClients_LostAfterUndrain(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.failLogin("n2", clientcheck.Failed, w.between("n2", "undrain@old", ""))
+		w.failLogin("n2", clientcheck.CheckFailed, w.between("n2", "undrain@old", ""))
 		w.runOnHosts(patchHosts)
 		w.wait(time.Minute)
 		w.expectText("issues", strings.Join(w.picture.Members["n2"].Instance("db").Issues, ""), "stays drained")
@@ -406,7 +408,7 @@ func TestClients_LostAfterUndrain(t *testing.T) {
 }
 
 func TestClients_PlanOfUndo(t *testing.T) {
-	for _, result := range clientcheck.Failures {
+	for _, result := range clientcheck.CheckFailures {
 		run(t, string(result), 3, func(w *world) {
 			broken := false
 			w.failLogin("n1", result, func() bool { return broken })
@@ -426,7 +428,7 @@ func TestClients_CrashesInBake(t *testing.T) {
 	for crashes, want := range map[int]model.Phase{1: model.PhaseRolling, 2: model.PhaseFailed} {
 		run(t, string(want), 3, func(w *world) {
 			last := "before the patch"
-			w.alterChecks("n2", func(r *clientcheck.Report) { r.Checks[0].LastCrash = last })
+			w.alterChecks("n2", func(r *clientcheck.CheckReport) { r.Checks[0].LastCrash = last })
 			w.options.First = []string{"n2"}
 			w.options.More = map[string]string{model.OptionFirst: "n2", model.OptionBake: "1h"}
 			w.beginOnHosts(patchHosts)
@@ -451,7 +453,7 @@ func (w *world) listedFault() string {
 }
 
 func TestClients_BetweenRuns(t *testing.T) {
-	for _, result := range clientcheck.Failures {
+	for _, result := range clientcheck.CheckFailures {
 		run(t, string(result), 3, func(w *world) {
 			broken, n2 := false, w.host("n2")
 			w.failLogin("n2", result, func() bool { return broken })
@@ -466,7 +468,7 @@ func TestClients_BetweenRuns(t *testing.T) {
 				w.wait(time.Minute)
 				w.expectText("fault", w.listedFault(), "the login at n2 fails")
 			}
-			if result == clientcheck.Refused {
+			if result == clientcheck.CheckRefused {
 				expect(w, "refused logins", n2.login.failed, 2)
 			}
 			broken = false
@@ -477,7 +479,7 @@ func TestClients_BetweenRuns(t *testing.T) {
 	}
 	run(t, "costly", 3, func(w *world) {
 		n2 := w.host("n2")
-		w.alterChecks("n2", func(r *clientcheck.Report) { r.Checks[0].Costly = true })
+		w.alterChecks("n2", func(r *clientcheck.CheckReport) { r.Checks[0].Costly = true })
 		for range 3 {
 			w.wait(2 * time.Minute)
 			w.listedFault()
@@ -487,7 +489,7 @@ func TestClients_BetweenRuns(t *testing.T) {
 		expect(w, "visits", n2.login.tries, 1)
 	})
 	run(t, "never worked", 3, func(w *world) {
-		w.failLogin("n2", clientcheck.Refused, forever)
+		w.failLogin("n2", clientcheck.CheckRefused, forever)
 		for range 3 {
 			w.wait(11 * time.Minute)
 			expect(w, "fault", w.listedFault(), "")

@@ -63,7 +63,7 @@ func (m *member) boot() {
 		System:         fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
 	if m.kind != nil {
-		p.agent.Executor = executor.New(p.agent.Executor.Config, p.agent.Monitor, map[string]executor.Kind{hostrun.Kind.ID: m.kind})
+		p.agent.Executor = executor.NewExecutor(p.agent.Executor.Config, p.agent.Monitor, map[string]executor.Kind{hostrun.Kind.ID: m.kind})
 	}
 	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
 	local.Handle(p, baseline.PathHeldAddresses, p.heldAddresses)

@@ -346,7 +346,7 @@ func (w *world) runOnHosts(order model.HostRun) {
 
 // Withhold answers like a root helper that cannot leave a version out.
 func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, planned []model.PackageChange) error {
-	if names := withheld.Among(planned, list, nil); len(names) > 0 {
+	if names := withheld.WithheldAmong(planned, list, nil); len(names) > 0 {
 		return model.Problemf(model.Refused, "the update of %s is withheld", strings.Join(names, ", "))
 	}
 	return nil

@@ -24,8 +24,8 @@ var fillers = map[string]func(w *world, while func() bool){
 	},
 	"to a client check": func(w *world, while func() bool) {
 		w.failOwnTest("n2", while)
-		w.failLogin("n2", clientcheck.Unreached, while)
-		w.host("n2").login.alter = func(r *clientcheck.Report) { r.Checks[0].Full = while() }
+		w.failLogin("n2", clientcheck.CheckUnreached, while)
+		w.host("n2").login.alter = func(r *clientcheck.CheckReport) { r.Checks[0].Full = while() }
 	},
 }
 
@@ -65,12 +65,12 @@ func TestFull_BeforeTurnKeepsCheck(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		patched := w.between("n2", "patch", "")
 		full := false
-		w.alterChecks("n2", func(r *clientcheck.Report) {
+		w.alterChecks("n2", func(r *clientcheck.CheckReport) {
 			switch {
 			case patched():
-				r.Checks[0].Result = clientcheck.Failed
+				r.Checks[0].Result = clientcheck.CheckFailed
 			case full:
-				r.Checks[0].Result = clientcheck.Unreached
+				r.Checks[0].Result = clientcheck.CheckUnreached
 				r.Checks[0].Full = true
 			}
 		})
@@ -85,12 +85,12 @@ func TestFull_BeforeTurnKeepsCheck(t *testing.T) {
 func TestClients_PassesAddUp(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		patched := w.between("n2", "patch", "")
-		w.failLogin("n2", clientcheck.Failed, never)
-		w.host("n2").login.pages = func(s clientcheck.Selection) (checks clientcheck.List) {
+		w.failLogin("n2", clientcheck.CheckFailed, never)
+		w.host("n2").login.pages = func(s clientcheck.CheckSelection) (checks clientcheck.CheckList) {
 			for i := range 6 {
-				c := clientcheck.Check{Step: "the page", Target: fmt.Sprint(i), Result: clientcheck.Passed}
+				c := clientcheck.ClientCheck{Step: "the page", Target: fmt.Sprint(i), Result: clientcheck.CheckPassed}
 				if patched() && len(checks) >= 2 {
-					c.Result = clientcheck.Unreached
+					c.Result = clientcheck.CheckUnreached
 				}
 				if s.Includes(c) {
 					checks = append(checks, c)
@@ -108,8 +108,8 @@ func TestClients_PresumedCheck(t *testing.T) {
 	for name, variedEarlier := range map[string]bool{"always passed": false, "failed outside a run": true} {
 		run(t, name, 3, func(w *world) {
 			early, patched := variedEarlier, w.between("n2", "patch", "")
-			w.failLogin("n2", clientcheck.Unreached, func() bool { return early || patched() })
-			w.host("n2").login.alter = func(r *clientcheck.Report) { r.Checks[0].Presumed = true }
+			w.failLogin("n2", clientcheck.CheckUnreached, func() bool { return early || patched() })
+			w.host("n2").login.alter = func(r *clientcheck.CheckReport) { r.Checks[0].Presumed = true }
 			w.wait(time.Minute)
 			early = false
 			w.runOnHosts(patchHosts)
@@ -123,7 +123,7 @@ func TestBake_QuietAfterFirstHour(t *testing.T) {
 		n2 := w.host("n2")
 		probes, broken := 0, false
 		n2.alter = func(*host.Probe) { probes++ }
-		w.failLogin("n2", clientcheck.Failed, func() bool { return broken })
+		w.failLogin("n2", clientcheck.CheckFailed, func() bool { return broken })
 		inNext := func(d time.Duration) (nowProbes, logins int) {
 			probes = 0
 			n2.login.tries = 0

@@ -200,12 +200,12 @@ func TestSharedAddress_HoldsLaterTurns(t *testing.T) {
 func TestSharedAddress_InBake(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after func(*operatingSystem)
-		want          baseline.Health
+		want          baseline.BakeHealth
 	}{
-		"fault":         {want: baseline.Health{Faults: onTwoHosts, Units: []string{keepalived}}},
+		"fault":         {want: baseline.BakeHealth{Faults: onTwoHosts, Units: []string{keepalived}}},
 		"shared before": {before: func(n2 *operatingSystem) { n2.holds = yes }},
 		"after a boot": {after: func(n2 *operatingSystem) { n2.boot++ },
-			want: baseline.Health{Unsure: onTwoHosts, Crashes: []string{"0"}}},
+			want: baseline.BakeHealth{Unsure: onTwoHosts, Crashes: []string{"0"}}},
 	} {
 		run(t, name, 3, func(w *world) {
 			n2 := addressWorld(w)

@@ -118,11 +118,11 @@ func TestPatch_LostRouteHoldsOthers(t *testing.T) {
 }
 
 // healthAfter returns the Health of a host that had no turn in a paused run.
-func healthAfter(w *world, change func(*member)) baseline.Health {
+func healthAfter(w *world, change func(*member)) baseline.BakeHealth {
 	n2 := networkWorld(w)
 	w.beginOnHosts(patchHosts)
 	w.must(fsm.OpUpgradePause, fsm.UpgradePause{ID: "u"})
-	health := func() baseline.Health {
+	health := func() baseline.BakeHealth {
 		w.publish()
 		h, err := n2.current.agent.Baselines.Health(w.t.Context(), "u")
 		expect(w, "error", err, nil)
@@ -144,24 +144,24 @@ func TestHealth(t *testing.T) {
 			m.system.stops = map[string]unit.Cause{ssh: cause}
 		}
 	}
-	fault := baseline.Health{Faults: "down", Units: []string{ssh}}
+	fault := baseline.BakeHealth{Faults: "down", Units: []string{ssh}}
 	for name, c := range map[string]struct {
 		change func(*member)
-		want   baseline.Health
+		want   baseline.BakeHealth
 	}{
 		"SIGHUP":            {ends(unit.Summary{Stopped: true}, unit.Unasked), fault},
-		"stopped":           {ends(unit.Summary{Stopped: true}, unit.Asked), baseline.Health{Stopped: "down", ToStart: ssh}},
-		"fails at its stop": {ends(unit.Summary{Failed: true}, unit.Asked), baseline.Health{Stopped: "down", ToStart: ssh}},
-		"one death":         {ends(unit.Summary{Settling: true, Restarts: 1}, ""), baseline.Health{Unsure: "down"}},
+		"stopped":           {ends(unit.Summary{Stopped: true}, unit.Asked), baseline.BakeHealth{Stopped: "down", ToStart: ssh}},
+		"fails at its stop": {ends(unit.Summary{Failed: true}, unit.Asked), baseline.BakeHealth{Stopped: "down", ToStart: ssh}},
+		"one death":         {ends(unit.Summary{Settling: true, Restarts: 1}, ""), baseline.BakeHealth{Unsure: "down"}},
 		"two deaths":        {ends(unit.Summary{Settling: true, Restarts: 2}, ""), fault},
-		"route":             {func(m *member) { delete(m.system.network, noRoute) }, baseline.Health{Network: noRoute}},
-		"default route":     {func(m *member) { delete(m.system.network, noDefault) }, baseline.Health{Faults: noDefault}},
-		"power cut":         {func(m *member) { m.system.boot++ }, baseline.Health{Crashes: []string{"0"}}},
+		"route":             {func(m *member) { delete(m.system.network, noRoute) }, baseline.BakeHealth{Network: noRoute}},
+		"default route":     {func(m *member) { delete(m.system.network, noDefault) }, baseline.BakeHealth{Faults: noDefault}},
+		"power cut":         {func(m *member) { m.system.boot++ }, baseline.BakeHealth{Crashes: []string{"0"}}},
 		"shutdown": {func(m *member) {
 			m.system.boot++
 			m.crash(0) // this cancels its context, as SIGTERM does
 			m.wait(2 * time.Second)
-		}, baseline.Health{}},
+		}, baseline.BakeHealth{}},
 	} {
 		run(t, name, 3, func(w *world) {
 			expect(w, "health", fmt.Sprintf("%+v", healthAfter(w, c.change)), fmt.Sprintf("%+v", c.want))

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 )
 
-func (w *world) statuses() map[string]inventory.Status {
+func (w *world) statuses() map[string]inventory.InventoryStatus {
 	w.publish()
 	return w.host("n1").current.agent.Inventory.Statuses(w.t.Context(), w.picture.Members)
 }

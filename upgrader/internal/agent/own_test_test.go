@@ -143,7 +143,7 @@ func TestOwnTest_BetweenRuns(t *testing.T) {
 func TestTests_CountOnlyWhatPasses(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		broken := false
-		w.failLogin("n2", clientcheck.Refused, func() bool { return broken })
+		w.failLogin("n2", clientcheck.CheckRefused, func() bool { return broken })
 		logins := func() string {
 			w.wait(2 * time.Minute)
 			all := w.host("n1").current.agent.Inventory.Tests(w.t.Context(), w.picture.Members)

@@ -35,8 +35,8 @@ func (s *Service) alertServer(name string) (model.AlertServer, error) {
 	return fsm.Read(s.Records, func(v *fsm.View) (model.AlertServer, error) { return v.AlertServer(name) })
 }
 
-func sourceStatus(p ledger.Picture, s hold.Source, server model.AlertServer) model.AlertSourceStatus {
-	return model.AlertSourceStatus{AlertSource: s.AlertSource, By: s.By, Place: promquery.Place(server), HasCA: server.CA != "",
+func sourceStatus(p ledger.Picture, s hold.AlertSource, server model.AlertServer) model.AlertSourceStatus {
+	return model.AlertSourceStatus{AlertSource: s.AlertSource, By: s.By, Place: promquery.AlertSourcePlace(server), HasCA: server.CA != "",
 		HasHeader: server.Header != "", Hosts: namesOn(p, s.On), Firing: s.Seen.Firing(), Error: s.Seen.Error}
 }
 
@@ -67,7 +67,7 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 	if err != nil {
 		return c, false, err
 	}
-	c = fsm.AlertsPut{Source: hold.Source{AlertSource: q.AlertSource, SetAt: ledger.Stamp()}, Server: q.AlertServer}
+	c = fsm.AlertsPut{Source: hold.AlertSource{AlertSource: q.AlertSource, SetAt: ledger.Stamp()}, Server: q.AlertServer}
 	c.Server.Header = cmp.Or(strings.TrimSpace(q.Header), q.Header) // a blank one is refused below
 	if q.URL == "" {
 		c.Server = model.AlertServer{URL: kept.URL, CA: cmp.Or(q.CA, kept.CA), Header: cmp.Or(c.Server.Header, kept.Header)}
@@ -90,7 +90,7 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 	if err := checkHold(p, "a source of alerts", q.Name, q.On); err != nil {
 		return c, false, err
 	}
-	if err := promquery.Check(c.Server); err != nil {
+	if err := promquery.CheckAlertSource(c.Server); err != nil {
 		return c, false, model.Problemf(model.Malformed, "%v", err)
 	}
 	series, err := s.Prometheus(ctx, c.Server, q.Query)
@@ -141,7 +141,7 @@ func (s *Service) TestAlertSource(ctx context.Context, name string) ([]model.Ale
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 3*promquery.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, 3*promquery.QueryTimeout)
 	defer cancel()
 	voters := those(byName(p.Members), func(m model.Member) bool { return !m.Observer })
 	all := make([]model.AlertTest, len(voters))
@@ -169,6 +169,6 @@ func (s *Service) AnswerAlertTest(ctx context.Context, name string) (model.Alert
 		return model.AlertTest{}, err
 	}
 	source := *p.Holds.Source(name)
-	seen := hold.Seen{}.After(s.askSource(ctx, p, source, 0))
+	seen := hold.AlertsSeen{}.After(s.askSource(ctx, p, source, 0))
 	return model.AlertTest{Firing: seen.Firing(), Error: seen.Error, Warning: s.queryWarning(ctx, server, source.Query, seen)}, nil
 }

@@ -40,7 +40,7 @@ func (s *surveys) note(source string, at time.Time) {
 
 // checkBacking returns the backing to remember with an answer, or an error if the answer may lack a lost server's
 // series. A survey that is younger than maxAge is repeated only before a hold ends.
-func (s *Service) checkBacking(ctx context.Context, p ledger.Picture, server model.AlertServer, source hold.Source,
+func (s *Service) checkBacking(ctx context.Context, p ledger.Picture, server model.AlertServer, source hold.AlertSource,
 	series []string, maxAge time.Duration) (hold.Backing, error) {
 	known := source.Seen.Backing
 	missing := source.Seen.Missing(series)
@@ -60,7 +60,7 @@ func (s *Service) checkBacking(ctx context.Context, p ledger.Picture, server mod
 		if loss := known.Loss(now.Backing, endsHold); loss != "" {
 			s.silences.note(source.Name)
 			return known, fmt.Errorf("%s %s, so it may have lost a Prometheus: repair that, "+
-				"or if the change is intended, remove the source and set it again", promquery.Place(server), loss)
+				"or if the change is intended, remove the source and set it again", promquery.AlertSourcePlace(server), loss)
 		}
 	}
 	if err := s.doubtUnsettled(source, missing, now.Unsettled); err != nil {
@@ -71,7 +71,7 @@ func (s *Service) checkBacking(ctx context.Context, p ledger.Picture, server mod
 }
 
 // doubtUnsettled is doubtEnd for a restart behind the server, which the server's own uptime does not show.
-func (s *Service) doubtUnsettled(source hold.Source, missing []model.Alert, rules []string) error {
+func (s *Service) doubtUnsettled(source hold.AlertSource, missing []model.Alert, rules []string) error {
 	if since, known := s.silences.since(source); !known || since >= restartGrace {
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 // reachPause is the time between two looks at a server's rules, which can have megabytes.
 const reachPause = time.Minute
 
-// reaches remembers the last result of promquery.Examine for each query.
+// reaches remembers the last result of promquery.ExamineQuery for each query.
 type reaches struct {
 	mu   sync.Mutex
 	last map[question]examined
@@ -29,7 +29,7 @@ type question struct {
 }
 
 type examined struct {
-	promquery.Reach
+	promquery.QueryReach
 	at time.Time
 }
 
@@ -39,7 +39,7 @@ func (r *reaches) get(q question) examined {
 	return r.last[q]
 }
 
-func (r *reaches) put(q question, reach promquery.Reach) {
+func (r *reaches) put(q question, reach promquery.QueryReach) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.last == nil {
@@ -50,15 +50,15 @@ func (r *reaches) put(q question, reach promquery.Reach) {
 }
 
 // reachOf examines a query, unless the last result is younger than maxAge. A server's failure takes no objection back.
-func (s *Service) reachOf(ctx context.Context, server model.AlertServer, query string, maxAge time.Duration) promquery.Reach {
+func (s *Service) reachOf(ctx context.Context, server model.AlertServer, query string, maxAge time.Duration) promquery.QueryReach {
 	q := question{server, query}
 	last := s.reaches.get(q)
 	if time.Since(last.at) < maxAge {
-		return last.Reach
+		return last.QueryReach
 	}
 	reach := s.PrometheusReach(ctx, server, query)
 	if reach.Failed && last.Never != "" {
-		reach = last.Reach
+		reach = last.QueryReach
 	}
 	s.reaches.put(q, reach)
 	return reach
@@ -76,7 +76,7 @@ func (s *Service) doubtQuiet(ctx context.Context, server model.AlertServer, quer
 }
 
 // queryWarning says why a query whose answer was quiet may be unable to match an alert, or returns "".
-func (s *Service) queryWarning(ctx context.Context, server model.AlertServer, query string, seen hold.Seen) string {
+func (s *Service) queryWarning(ctx context.Context, server model.AlertServer, query string, seen hold.AlertsSeen) string {
 	if seen.Error != "" || len(seen.Firing()) > 0 {
 		return ""
 	}

@@ -33,7 +33,7 @@ func (s *silences) note(source string) {
 }
 
 // since returns the time since a source's last silence. A new leader counts a recorded one as just ended.
-func (s *silences) since(source hold.Source) (_ time.Duration, known bool) {
+func (s *silences) since(source hold.AlertSource) (_ time.Duration, known bool) {
 	s.mu.Lock()
 	last, known := s.last[source.Name]
 	s.mu.Unlock()
@@ -45,7 +45,7 @@ func (s *silences) since(source hold.Source) (_ time.Duration, known bool) {
 }
 
 // doubtEnd returns an error if an answer lacks a series that fired before a recent restart of its server.
-func (s *Service) doubtEnd(ctx context.Context, server model.AlertServer, source hold.Source, series []string) error {
+func (s *Service) doubtEnd(ctx context.Context, server model.AlertServer, source hold.AlertSource, series []string) error {
 	missing := source.Seen.Missing(series)
 	if len(missing) == 0 {
 		return nil

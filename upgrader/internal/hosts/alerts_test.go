@@ -24,9 +24,9 @@ func quietSource(c *cluster) model.AlertSourceRequest {
 func TestAlerts_QueryMatchesNoRule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inCluster(t, fsm.Level, func(c *cluster) {
-			reach := promquery.Reach{Never: "no rule"}
+			reach := promquery.QueryReach{Never: "no rule"}
 			looks := 0
-			c.PrometheusReach = func(context.Context, model.AlertServer, string) promquery.Reach {
+			c.PrometheusReach = func(context.Context, model.AlertServer, string) promquery.QueryReach {
 				looks++
 				return reach
 			}
@@ -34,13 +34,13 @@ func TestAlerts_QueryMatchesNoRule(t *testing.T) {
 				t.Errorf("got %+v, %v", status, err)
 			}
 			for _, step := range []struct {
-				reach promquery.Reach
+				reach promquery.QueryReach
 				holds bool
 			}{
 				{reach, true},
-				{promquery.Reach{Doubt: "a timeout", Failed: true}, true},
-				{promquery.Reach{Doubt: "no list of rules"}, false},
-				{promquery.Reach{}, false},
+				{promquery.QueryReach{Doubt: "a timeout", Failed: true}, true},
+				{promquery.QueryReach{Doubt: "no list of rules"}, false},
+				{promquery.QueryReach{}, false},
 			} {
 				reach = step.reach
 				time.Sleep(reachPause)

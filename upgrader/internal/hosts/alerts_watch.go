@@ -28,7 +28,7 @@ func (s *Service) WatchAlerts(ctx context.Context, boot string) error {
 			return nil
 		}
 		r, err := fsm.Read(s.Records, (*fsm.View).Holds)
-		if slices.ContainsFunc(r.Sources, func(one hold.Source) bool { return one.Seen.Boot != boot }) {
+		if slices.ContainsFunc(r.Sources, func(one hold.AlertSource) bool { return one.Seen.Boot != boot }) {
 			asked = time.Time{}
 		}
 		if err != nil || len(r.Sources) == 0 || time.Since(asked) < alertPause {
@@ -59,7 +59,7 @@ func (s *Service) recordAlerts(ctx context.Context, p ledger.Picture, boot strin
 }
 
 // askSource returns a source's answer. A look at its rules that is younger than maxAge is not repeated.
-func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.Source, maxAge time.Duration) hold.Answer {
+func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.AlertSource, maxAge time.Duration) hold.AlertAnswer {
 	server, err := s.alertServer(source.Name)
 	if err == nil && server.URL == "" {
 		err = errors.New("its URL is missing since a restore: an admin must set it again")
@@ -85,8 +85,8 @@ func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.S
 	return a
 }
 
-func answerOf(p ledger.Picture, source hold.Source, series []string, err error) hold.Answer {
-	a := hold.Answer{Series: series, At: ledger.Stamp(), Baking: slices.ContainsFunc(p.Runs(), dispatch.Baking)}
+func answerOf(p ledger.Picture, source hold.AlertSource, series []string, err error) hold.AlertAnswer {
+	a := hold.AlertAnswer{Series: series, At: ledger.Stamp(), Baking: slices.ContainsFunc(p.Runs(), dispatch.Baking)}
 	if err != nil {
 		a.Error = ledger.Brief(err)
 	}

@@ -20,7 +20,7 @@ import (
 
 // ApprovalList returns the updates that an approval of a run would cover.
 func (s *Service) ApprovalList(run string) (model.ApprovalList, error) {
-	return proving.Read(s.Records, time.Now(), func(f proving.Facts) (none model.ApprovalList, err error) {
+	return proving.ReadProofFacts(s.Records, time.Now(), func(f proving.ProofFacts) (none model.ApprovalList, err error) {
 		up, err := approvable(f.Picture, run)
 		if err != nil {
 			return none, err
@@ -39,7 +39,7 @@ func approvable(p ledger.Picture, run string) (*model.Upgrade, error) {
 	switch {
 	case !hostrun.Updates(up) || len(up.Options.First) == 0:
 		why = "it is not a patch with --first"
-	case !proving.Applies(p.Cluster):
+	case !proving.ProofsApply(p.Cluster):
 		why = "approvals need a completed upgrade of every member to this release"
 	case up.Phase == model.PhaseChecking:
 		why = "its hosts are still downloading their updates"
@@ -74,7 +74,7 @@ func (s *Service) Approve(ctx context.Context, run string, q model.ApprovalReque
 	}
 	if p.Cluster.Level >= fsm.DataLevel {
 		for _, row := range up.Members {
-			approval.NoteAliases(proving.Planned(up, row.ID))
+			approval.NoteAliases(proving.PlannedUpdates(up, row.ID))
 		}
 	}
 	note := fmt.Sprintf("%s has approved %s (list %s)", by, natural.List(approval.Versions, hostrun.Few), q.Digest)

@@ -19,7 +19,7 @@ import (
 // This file gathers what an approver needs to know. An update has one row for all hosts, so the row has the worst of their
 // answers, and the sum of their lists.
 
-func listForApproval(f proving.Facts, up *model.Upgrade) (list model.ApprovalList, err error) {
+func listForApproval(f proving.ProofFacts, up *model.Upgrade) (list model.ApprovalList, err error) {
 	rule, err := f.Rule(f.TermsOfRun(up))
 	if err != nil {
 		return list, err
@@ -27,8 +27,8 @@ func listForApproval(f proving.Facts, up *model.Upgrade) (list model.ApprovalLis
 	rule.Withheld = append(rule.Withheld, up.Withheld...)
 	list = model.ApprovalList{Run: up.ID, Required: rule.RequireApproval, Updates: []model.ApprovalUpdate{}}
 	rows := map[string]*model.ApprovalUpdate{} // by version
-	for _, m := range those(byName(f.Members), func(m model.Member) bool { return proving.Follows(up, m.ID) }) {
-		planned := proving.Planned(up, m.ID)
+	for _, m := range those(byName(f.Members), func(m model.Member) bool { return proving.FollowsProofs(up, m.ID) }) {
+		planned := proving.PlannedUpdates(up, m.ID)
 		if len(planned) == 0 {
 			continue
 		}
@@ -56,17 +56,17 @@ func listForApproval(f proving.Facts, up *model.Upgrade) (list model.ApprovalLis
 
 // follower is a host that waits for the first ones.
 type follower struct {
-	proof.Host
+	proof.Proof
 	name     string
 	work     model.HostWork
-	rule     proof.Rule
+	rule     proof.ProofRule
 	started  string // of the run
 	upToDate bool   // its lists of updates are recent and whole
 }
 
-func readFollower(f proving.Facts, up *model.Upgrade, m model.Member, rule proof.Rule) (h follower, err error) {
+func readFollower(f proving.ProofFacts, up *model.Upgrade, m model.Member, rule proof.ProofRule) (h follower, err error) {
 	h = follower{name: m.Name, work: *up.Member(m.ID).Host, rule: rule, started: up.Started}
-	h.Host, err = f.Host(m.ID)
+	h.Proof, err = f.Host(m.ID)
 	if err != nil {
 		return h, err
 	}

@@ -18,11 +18,11 @@ func TestApprovalList_Facts(t *testing.T) {
 			Fixes: []model.Fixes{{Packages: []string{"baked"}, CVEs: []string{"CVE-2027-10", "CVE-2027-9"}},
 				{Packages: []string{"baking"}, Unknown: "no changelog"}},
 			Restarts: map[string]model.UpdateRestarts{"baked": {Units: []string{"db"}}, "baking": {}}})
-		first := proof.Host{Packages: map[string]proof.Package{"baked": {Version: "2", Batch: 1}, "baking": {Version: "2", Batch: 2}},
+		first := proof.Proof{Packages: map[string]proof.Package{"baked": {Version: "2", Batch: 1}, "baking": {Version: "2", Batch: 2}},
 			Batches: map[int]proof.Batch{1: {Settled: 200 * time.Hour}, 2: {Settled: time.Hour}}}
 		c.must(fsm.OpHostProof, fsm.HostProof{Member: "1", Host: first})
 		later := update.Update{Source: "baked", Binaries: []model.PackageChange{{Name: "baked", From: "1", To: "3"}}}
-		other := proof.Host{Packages: map[string]proof.Package{"baked": {Version: "1"}, "baking": {Version: "1"}, "untried": {Version: "1"}},
+		other := proof.Proof{Packages: map[string]proof.Package{"baked": {Version: "1"}, "baking": {Version: "1"}, "untried": {Version: "1"}},
 			Offers: []proof.Offer{{Update: later}}}
 		c.must(fsm.OpHostProof, fsm.HostProof{Member: "2", Host: other})
 
@@ -51,7 +51,7 @@ func TestApprovalList_Facts(t *testing.T) {
 		c.must(fsm.OpHostState, fsm.HostState{Member: "2", State: &model.PatchState{}})
 		wantRows(model.NeedNo)
 
-		rule := proof.Rule{Staged: true, RequireApproval: true, First: []proof.FirstHost{proof.NewFirstHost("n1", first, "")}}
+		rule := proof.ProofRule{Staged: true, RequireApproval: true, First: []proof.FirstHost{proof.NewFirstHost("n1", first, "")}}
 		untried := update.Update{Source: "untried", Binaries: updatesOf("untried")}
 		if why := rule.Judge("", proof.Offer{Update: untried}).Why; !strings.Contains(why, "have not tried it") {
 			t.Errorf("`host updates` would say only: %s", why)
@@ -69,10 +69,10 @@ func TestApprovalList_WorstHostCounts(t *testing.T) {
 		id := c.poll(1, 3)
 		for member, platform := range map[string]update.Platform{"2": "debian bookworm amd64", "3": "debian trixie amd64"} {
 			c.must(fsm.OpHostWork, fsm.HostWork{ID: id, Run: 1, Member: member, Work: model.HostWork{Packages: updatesOf("a")}})
-			c.must(fsm.OpHostProof, fsm.HostProof{Member: member, Host: proof.Host{Platform: platform}})
+			c.must(fsm.OpHostProof, fsm.HostProof{Member: member, Host: proof.Proof{Platform: platform}})
 		}
 		c.move(model.PhaseRolling)
-		c.must(fsm.OpHostProof, fsm.HostProof{Member: "1", Host: proof.Host{Platform: "debian bookworm amd64",
+		c.must(fsm.OpHostProof, fsm.HostProof{Member: "1", Host: proof.Proof{Platform: "debian bookworm amd64",
 			Packages: map[string]proof.Package{"a": {Version: "2", Batch: 1}}, Batches: map[int]proof.Batch{1: {Settled: 200 * time.Hour}}}})
 		if list, err := c.ApprovalList(id); err != nil || len(list.Updates) != 1 || list.Updates[0].Bake != model.BakeUntried {
 			t.Errorf("got %+v, %v", list, err)

@@ -39,7 +39,7 @@ func hostsOn(p ledger.Picture, selector string) (ids []string) {
 	for _, m := range byName(p.Members) {
 		ids = append(ids, m.ID)
 	}
-	return hold.Matching(p.Estate(), selector, ids)
+	return hold.MatchingHosts(p.Estate(), selector, ids)
 }
 
 func namesOn(p ledger.Picture, selector string) []string {

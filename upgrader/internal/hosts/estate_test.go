@@ -58,7 +58,7 @@ func TestStart_BadSelection(t *testing.T) {
 			`{"first":"n1,n2,n3"}`:                 "none would follow",
 			`{"first":"n1","on":"env=production"}`: "--on must include them",
 		} {
-			if err := c.tryStart(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
+			if err := c.tryStart(t.Context(), hostsPatch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", options, err, want)
 			}
 		}
@@ -73,7 +73,7 @@ func TestPlan_SkipsTheFirstHostsOfASchedule(t *testing.T) {
 		options := &model.PatchOptions{On: "n1,n2", First: "env=staging"}
 		c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Name: "weekly", Window: "Tue 02:00-05:00", Options: options}, "eve"))
 		for request, want := range map[string]bool{`{}`: true, `{"on":"n2"}`: true, `{"on":"n1,n3"}`: false, `{"first":"n1"}`: false} {
-			plan, err := c.Plan(t.Context(), patch, []byte(request))
+			plan, err := c.Plan(t.Context(), hostsPatch, []byte(request))
 			c.ok(err)
 			if strings.Contains(fmt.Sprint(plan.Findings), "weekly tries updates on env=staging first") != want || !plan.OK {
 				t.Errorf("%s: got %+v", request, plan)
@@ -86,7 +86,7 @@ func TestEstate_RefusedAtLevel8(t *testing.T) {
 	inCluster(t, 8, func(c *cluster) {
 		for i, err := range []error{
 			c.Label(t.Context(), []string{"n1"}, model.Labels{"a": "b"}, nil),
-			c.tryStart(t.Context(), patch, []byte(`{"on":"n1"}`), "eve"),
+			c.tryStart(t.Context(), hostsPatch, []byte(`{"on":"n1"}`), "eve"),
 			c.Enter(t.Context(), "n1", model.MaintenanceRequest{Reason: "x", Beside: true}, "eve"),
 			c.SetSchedule(t.Context(), model.PatchSchedule{Name: "weekly", Window: "02:00-05:00"}, "eve"),
 		} {
@@ -102,10 +102,10 @@ func TestStart_ChangedCluster(t *testing.T) {
 		m := c.picture().Members["2"]
 		m.Services = []model.Instance{{Service: "db", Cluster: "b", FormerCluster: "a"}}
 		c.must(fsm.OpMemberReport, fsm.MemberReport{Member: m})
-		if err := c.tryStart(t.Context(), patch, nil, "eve"); err == nil || !strings.Contains(err.Error(), `was in the cluster "a"`) {
+		if err := c.tryStart(t.Context(), hostsPatch, nil, "eve"); err == nil || !strings.Contains(err.Error(), `was in the cluster "a"`) {
 			t.Errorf("got %v", err)
 		}
-		c.ok(c.tryStart(t.Context(), patch, []byte(`{"ignore":["cluster"]}`), "eve"))
+		c.ok(c.tryStart(t.Context(), hostsPatch, []byte(`{"ignore":["cluster"]}`), "eve"))
 		if in := c.picture().Members["2"].Services[0]; in.FormerCluster != "" {
 			t.Errorf("the accepted change is still open: %+v", in)
 		}
@@ -141,8 +141,8 @@ func TestSchedules_EachForItsHosts(t *testing.T) {
 
 func TestStart_TwoAtOnce(t *testing.T) {
 	labelled(t, func(c *cluster) {
-		c.meanwhile = func() { c.ok(c.tryStart(t.Context(), patch, []byte(`{"on":"n1"}`), "eve")) }
-		c.ok(c.tryStart(t.Context(), patch, []byte(`{"on":"n2"}`), "eve"))
+		c.meanwhile = func() { c.ok(c.tryStart(t.Context(), hostsPatch, []byte(`{"on":"n1"}`), "eve")) }
+		c.ok(c.tryStart(t.Context(), hostsPatch, []byte(`{"on":"n2"}`), "eve"))
 		if runs := c.picture().Runs(); len(runs) != 2 {
 			t.Errorf("%d runs have started", len(runs))
 		}

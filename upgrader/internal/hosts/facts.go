@@ -23,10 +23,10 @@ type facts struct {
 	schedules  []scheduleFacts
 	troubles   fsm.Troubles
 	withheld   []model.Withheld
-	suspects   []model.Withheld         // those of withheld that no schedule will search among
-	pending    []model.PackageChange    // of all hosts; read only if there are suspects
-	received   map[string]received.Host // read only for some hosts; see isDoubtful
-	recent     []model.Upgrade          // see addRecent
+	suspects   []model.Withheld             // those of withheld that no schedule will search among
+	pending    []model.PackageChange        // of all hosts; read only if there are suspects
+	received   map[string]received.Received // read only for some hosts; see isDoubtful
+	recent     []model.Upgrade              // see addRecent
 }
 
 type coveredHost struct {
@@ -37,7 +37,7 @@ type coveredHost struct {
 }
 
 func (s *Service) readFacts(now time.Time) (facts, error) {
-	return proving.Read(s.Records, now, func(read proving.Facts) (f facts, err error) {
+	return proving.ReadProofFacts(s.Records, now, func(read proving.ProofFacts) (f facts, err error) {
 		f = facts{Picture: read.Picture, now: now, withheld: read.Withheld}
 		if f.schedules, err = schedulesOf(read); err != nil {
 			return f, err

@@ -48,12 +48,12 @@ func (s *Service) WatchGuards() (lost func() ([]string, error), err error) {
 }
 
 func (s *Service) readGuards() (guards, error) {
-	return proving.Read(s.Records, time.Now(), func(f proving.Facts) (g guards, err error) {
+	return proving.ReadProofFacts(s.Records, time.Now(), func(f proving.ProofFacts) (g guards, err error) {
 		var schedules []model.PatchSchedule
 		for _, one := range f.Schedules {
 			schedules = append(schedules, one.PatchSchedule)
 		}
-		g = guards{Picture: f.Picture, withheld: withheld.Versions(f.Withheld)}
+		g = guards{Picture: f.Picture, withheld: withheld.WithheldVersions(f.Withheld)}
 		g.schedules, err = resolveSchedules(f.Picture, schedules)
 		return g, err
 	})
@@ -113,7 +113,7 @@ func (c guardChange) compareVersions() {
 	for _, old := range c.before.withheld {
 		covers := func(w model.PackageVersion) bool {
 			sameSource := cmp.Or(w.Source, w.Package) == cmp.Or(old.Source, old.Package)
-			return (w.Package == old.Package || sameSource) && withheld.Covers(w, old.Version)
+			return (w.Package == old.Package || sameSource) && withheld.VersionCovers(w, old.Version)
 		}
 		if !slices.ContainsFunc(c.after.withheld, covers) {
 			freed = append(freed, old.String())
@@ -171,7 +171,7 @@ func matches(p ledger.Picture, selector, id string) bool {
 	return selector == "" || label.Matches(selector, p.Members[id], p.Labels[id])
 }
 
-func (c guardChange) lostSource(old hold.Source) hostLosses {
+func (c guardChange) lostSource(old hold.AlertSource) hostLosses {
 	return func(id string) []string {
 		loss := "it will no longer hold HOSTS"
 		for _, source := range c.after.Holds.Sources {

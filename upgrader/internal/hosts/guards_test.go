@@ -19,7 +19,7 @@ withheld: [{package: jq, version: "2", reason: slow}]`
 func inGuardedEstate(t *testing.T, level int, test func(*cluster)) {
 	inCluster(t, level, func(c *cluster) {
 		c.Prometheus = func(context.Context, model.AlertServer, string) ([]string, error) { return nil, nil }
-		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.Source{AlertSource: model.AlertSource{Name: "shop", Query: "up"}},
+		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "up"}},
 			Server: model.AlertServer{URL: "https://shop.invalid"}})
 		c.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "jq", Version: "2"}, Reason: "slow"})
 		plan, err := c.planFile(guardedEstate, false)

@@ -196,7 +196,7 @@ func TestAlerts_RestartEndsNoSeries(t *testing.T) {
 			_, err := c.SetAlertSource(t.Context(), q, "eve")
 			c.ok(err)
 			source := *c.picture().Holds.Source("shop")
-			source.Seen = source.Seen.After(hold.Answer{Series: []string{"ShopDown"}, At: stamp(time.Now().Add(-one.firedFor))})
+			source.Seen = source.Seen.After(hold.AlertAnswer{Series: []string{"ShopDown"}, At: stamp(time.Now().Add(-one.firedFor))})
 			if one.silent {
 				failure = errors.New("connection refused")
 				source.Seen = source.Seen.After(c.askSource(t.Context(), c.picture(), source, reachPause))

@@ -45,11 +45,11 @@ type Cluster interface {
 
 // Agents asks the members about their hosts.
 type Agents interface {
-	Statuses(ctx context.Context, members map[string]model.Member) map[string]inventory.Status
-	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]inventory.Status
+	Statuses(ctx context.Context, members map[string]model.Member) map[string]inventory.InventoryStatus
+	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]inventory.InventoryStatus
 	CollectReports(ctx context.Context, members map[string]model.Member)
 	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
-	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]inventory.Package
+	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]inventory.PackageAnswer
 	Tests(ctx context.Context, members map[string]model.Member) map[string]inventory.Tests
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
 	PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange
@@ -59,17 +59,17 @@ type Agents interface {
 type Service struct {
 	Records ledger.Records
 	Cluster Cluster
-	Checker newrun.Checker
+	Checker newrun.DraftChecker
 	Agents  Agents
 	// Restarting returns a finding while a rolling restart of the members runs.
 	Restarting func() ([]model.Finding, error)
 	// Prometheus is promquery.Firing.
 	Prometheus func(ctx context.Context, s model.AlertServer, query string) ([]string, error)
-	// PrometheusUptime is promquery.Uptime.
+	// PrometheusUptime is promquery.SourceUptime.
 	PrometheusUptime func(context.Context, model.AlertServer) (_ time.Duration, known bool)
-	// PrometheusReach is promquery.Examine.
-	PrometheusReach func(ctx context.Context, s model.AlertServer, query string) promquery.Reach
-	// PrometheusBacking is promquery.Survey.
+	// PrometheusReach is promquery.ExamineQuery.
+	PrometheusReach func(ctx context.Context, s model.AlertServer, query string) promquery.QueryReach
+	// PrometheusBacking is promquery.SurveyBacking.
 	PrometheusBacking func(ctx context.Context, s model.AlertServer, query string) (promquery.Backing, error)
 	Peers             peer.Caller
 	Log               *slog.Logger

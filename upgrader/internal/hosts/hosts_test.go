@@ -33,7 +33,7 @@ func inCluster(t *testing.T, level int, test func(*cluster)) {
 	rig.Rehearse(t, func(records *fsm.Rehearsal) {
 		c := &cluster{t: t, records: records}
 		c.Service = &Service{Records: c, Cluster: c, Checker: c, Agents: c, Restarting: func() ([]model.Finding, error) { return c.restarting, nil }}
-		c.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.Reach) { return none }
+		c.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.QueryReach) { return none }
 		c.PrometheusBacking = func(context.Context, model.AlertServer, string) (none promquery.Backing, _ error) { return none, nil }
 		c.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
 		for _, id := range []string{"1", "2", "3"} {
@@ -52,19 +52,19 @@ func (c *cluster) Propose(_ context.Context, command fsm.Command) (fsm.Answer, e
 	return fsm.Answer{}, c.records.Apply(command)
 }
 
-func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.Request, _ readiness.Extent) (model.Options, []model.Finding, error) {
+func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.StartRequest, _ readiness.Extent) (model.Options, []model.Finding, error) {
 	if other := c.meanwhile; other != nil {
 		c.meanwhile = nil
 		other()
 	}
-	options, found := start.Against(p, []string{"1", "2", "3"}, r)
-	return options, append(append(found, start.Ineffective(p, options)...), c.found...), nil
+	options, found := start.CheckAgainstRecords(p, []string{"1", "2", "3"}, r)
+	return options, append(append(found, start.IneffectiveOptions(p, options)...), c.found...), nil
 }
 
 // Statuses returns the hosts' states, except that n3 does not answer.
-func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]inventory.Status {
-	known := inventory.Status{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
-	return map[string]inventory.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
+func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]inventory.InventoryStatus {
+	known := inventory.InventoryStatus{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
+	return map[string]inventory.InventoryStatus{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
 }
 
 func (c *cluster) Tests(context.Context, map[string]model.Member) map[string]inventory.Tests {
@@ -73,7 +73,7 @@ func (c *cluster) Tests(context.Context, map[string]model.Member) map[string]inv
 
 func (c *cluster) CollectReports(context.Context, map[string]model.Member) {}
 
-func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]inventory.Status {
+func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]inventory.InventoryStatus {
 	return nil
 }
 
@@ -130,14 +130,14 @@ func (c *cluster) claim() {
 }
 
 var (
-	patch   = model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}
-	newDisk = model.MaintenanceRequest{Reason: "a new disk"}
+	hostsPatch = model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}
+	newDisk    = model.MaintenanceRequest{Reason: "a new disk"}
 )
 
 func TestHostRequests_RefusedBelowLevel8(t *testing.T) {
 	inCluster(t, 7, func(c *cluster) {
 		ctx := t.Context()
-		for _, err := range []error{c.tryStart(ctx, patch, nil, "eve"), c.Enter(ctx, "n1", newDisk, "eve"), c.Exit(ctx, "n1"), c.GiveUp(ctx, "n1", "eve"),
+		for _, err := range []error{c.tryStart(ctx, hostsPatch, nil, "eve"), c.Enter(ctx, "n1", newDisk, "eve"), c.Exit(ctx, "n1"), c.GiveUp(ctx, "n1", "eve"),
 			c.SetSchedule(ctx, model.PatchSchedule{Window: "02:00-05:00"}, "eve"), c.RemoveSchedule(ctx, "eve")} {
 			c.refused(err, model.Refused, "protocol level 7")
 		}
@@ -145,7 +145,7 @@ func TestHostRequests_RefusedBelowLevel8(t *testing.T) {
 }
 
 func TestRestartOthers_NeedsLevel9(t *testing.T) {
-	order := patch
+	order := hostsPatch
 	order.RestartOthers = true
 	inCluster(t, 8, func(c *cluster) {
 		_, err := c.Plan(t.Context(), order, nil)
@@ -173,7 +173,7 @@ func TestStart_BadInput(t *testing.T) {
 			`{"maxUnavailable":"2"}`:         "has --parallel",
 			`{"ignore":["no-such-finding"]}`: "no-such-finding",
 		} {
-			if err := c.tryStart(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
+			if err := c.tryStart(t.Context(), hostsPatch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", options, err, want)
 			}
 		}
@@ -193,17 +193,17 @@ func TestStart_NamedHosts(t *testing.T) {
 		if len(up.Members) != 1 || up.Members[0].ID != "2" || !strings.Contains(up.Transcript[0], ", only n2") {
 			t.Errorf("got %+v", up)
 		}
-		c.refused(c.tryStart(t.Context(), patch, nil, "eve"), model.Conflict, "the reboot of the hosts is on record")
+		c.refused(c.tryStart(t.Context(), hostsPatch, nil, "eve"), model.Conflict, "the reboot of the hosts is on record")
 	})
 }
 
 func TestPlan_RecordsNothing(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		if plan, err := c.Plan(t.Context(), patch, nil); err != nil || !plan.OK || len(plan.Hosts) != 1 || c.picture().Upgrade != nil {
+		if plan, err := c.Plan(t.Context(), hostsPatch, nil); err != nil || !plan.OK || len(plan.Hosts) != 1 || c.picture().Upgrade != nil {
 			t.Errorf("got %+v, %v", plan, err)
 		}
 		c.found = []model.Finding{{Name: "enabled", Severity: model.Hard}}
-		if plan, err := c.Plan(t.Context(), patch, nil); err != nil || plan.OK || len(plan.Hosts) != 0 {
+		if plan, err := c.Plan(t.Context(), hostsPatch, nil); err != nil || plan.OK || len(plan.Hosts) != 0 {
 			t.Errorf("with a hard finding: %+v, %v", plan, err)
 		}
 	})
@@ -234,7 +234,7 @@ func TestEnter_Repeated(t *testing.T) {
 		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Stop: true}, "eve"), model.Refused, "does not stop the services")
 		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude, --ignore or --beside")
 		c.refused(c.Enter(ctx, "n2", newDisk, "eve"), model.Conflict, "`theseus host maintenance exit n1` ends it")
-		c.refused(c.tryStart(ctx, patch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
+		c.refused(c.tryStart(ctx, hostsPatch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
 		c.ok(c.Exit(ctx, "n1"))
 		c.ok(c.Exit(ctx, "n1"))
 		c.ok(c.Enter(ctx, "n2", newDisk, "eve"))
@@ -282,7 +282,7 @@ func TestEnter_DuringOtherWork(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.restarting = []model.Finding{{Name: "restart", Severity: model.Hard, What: "the members are being restarted"}}
 		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "being restarted")
-		c.ok(c.tryStart(t.Context(), patch, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), hostsPatch, nil, "eve"))
 		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "the patch of the hosts is in progress")
 	})
 }
@@ -303,7 +303,7 @@ func TestList_States(t *testing.T) {
 			}
 		}
 		want("", "unhealthy: db", "")
-		c.ok(c.tryStart(t.Context(), patch, nil, "eve"))
+		c.ok(c.tryStart(t.Context(), hostsPatch, nil, "eve"))
 		c.claim()
 		want("has claimed its turn (", "waits: n1 has the turn", "waits: n1 has the turn")
 		c.ok(c.GiveUp(t.Context(), "n1", "eve"))
@@ -349,7 +349,7 @@ func TestStart_OfflinePatchNeedsStagedDebs(t *testing.T) {
 		c.must(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: debs}})
 		c.must(fsm.OpStageCommit, fsm.StageCommit{ID: "s", Upgrade: model.Upgrade{ID: "s", Archive: debs, Phase: model.PhaseStaged}})
 		c.refused(c.tryStart(ctx, model.HostRun{Patch: true, Offline: true, Security: true}, nil, "eve"), model.Malformed, "security")
-		c.refused(c.tryStart(ctx, patch, nil, "eve"), model.Conflict, "is on record (staged)")
+		c.refused(c.tryStart(ctx, hostsPatch, nil, "eve"), model.Conflict, "is on record (staged)")
 		if err := c.tryStart(target.With(ctx, "sha256:"+strings.Repeat("cd", 32)), offline, nil, "eve"); err == nil {
 			t.Error("a request for another package has started this one")
 		}

@@ -36,7 +36,7 @@ func (s *Service) CollectReports(ctx context.Context) {
 }
 
 // ListOn asks the members about the hosts that a selector matches, and returns those by name. "" selects all.
-// quick is as in inventory.Watcher.QuickStatuses.
+// quick is as in inventory.Inventory.QuickStatuses.
 func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error) {
 	p, err := s.ledger().Look()
 	if err != nil {
@@ -131,7 +131,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return "is being checked"
 	case dispatch.AwaitsApproval(up):
 		return "waits for an approval"
-	case !dispatch.Due(up, row):
+	case !dispatch.DueForTurn(up, row):
 		return "waits for the first hosts"
 	case kind.Dispatched(up):
 		return strings.TrimSuffix("waits: "+cmp.Or(row.Waits, row.Reason), ": ")

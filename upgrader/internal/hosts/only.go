@@ -28,7 +28,7 @@ func (s *Service) checkOnly(ctx context.Context, p ledger.Picture, order model.H
 		return model.Problemf(model.Malformed, "--only takes at most %d packages: name their source packages, or use --security", maxOnly)
 	}
 	for _, name := range order.Packages {
-		if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
+		if err := withheld.CheckWithheld(model.PackageVersion{Package: name}); err != nil {
 			return err
 		}
 		found, err := s.findPackage(ctx, p, name)

@@ -30,7 +30,7 @@ func (s *Service) ScheduleReliance(ctx context.Context, schedule model.PatchSche
 // RunReliance describes the bake of a run that can be approved.
 func (s *Service) RunReliance(ctx context.Context, run string) (string, error) {
 	var p ledger.Picture
-	first, err := proving.Read(s.Records, time.Now(), func(f proving.Facts) ([]string, error) {
+	first, err := proving.ReadProofFacts(s.Records, time.Now(), func(f proving.ProofFacts) ([]string, error) {
 		p = f.Picture
 		up, err := approvable(p, run)
 		if err != nil {

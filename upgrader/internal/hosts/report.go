@@ -119,7 +119,7 @@ func (s *Service) selectSources(p ledger.Picture, selector string) (selected sou
 }
 
 // complete adds the recorded states, and the answers to the question that was asked at the time of p.
-func (all sources) complete(v *fsm.View, p ledger.Picture, statuses map[string]inventory.Status, asked string) error {
+func (all sources) complete(v *fsm.View, p ledger.Picture, statuses map[string]inventory.InventoryStatus, asked string) error {
 	runs, err := v.Runs()
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func noSchedule(name string) error {
 
 // Schedules returns all patch schedules, sorted by name.
 func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
-	return proving.Read(s.Records, time.Now(), func(f proving.Facts) ([]model.PatchScheduleStatus, error) {
+	return proving.ReadProofFacts(s.Records, time.Now(), func(f proving.ProofFacts) ([]model.PatchScheduleStatus, error) {
 		all, err := schedulesOf(f)
 		for i, one := range all {
 			f.Schedules[i].Waits = one.Waits
@@ -95,9 +95,9 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 
 // storedSchedule returns a schedule with its window and its durations in the forms that every release reads.
 func storedSchedule(schedule model.PatchSchedule) (model.PatchSchedule, error) {
-	text, err := timetext.Window(schedule.Window)
+	text, err := timetext.NormalWindow(schedule.Window)
 	if err == nil {
-		_, err = window.Parse(text)
+		_, err = window.ParseWindow(text)
 	}
 	if err != nil {
 		return schedule, model.Problemf(model.Malformed, "%v", err)
@@ -111,7 +111,7 @@ func storedSchedule(schedule model.PatchSchedule) (model.PatchSchedule, error) {
 
 // respelled returns the options with each duration rewritten.
 func respelled(o model.PatchOptions, spell func(string) string) *model.PatchOptions {
-	values := optiontext.Respell(runoption.Of(&o), spell)
+	values := optiontext.RespellOptions(runoption.Of(&o), spell)
 	o.More = maps.Clone(o.More)
 	values.Fill(&o)
 	return &o

@@ -61,7 +61,7 @@ func setAside(p ledger.Picture, up *model.Upgrade, others []string, now time.Tim
 	if len(p.Holds.Blackouts) == 0 || bakeLeft(up) > 0 {
 		return nil
 	}
-	w, err := window.Parse(up.Options.Window)
+	w, err := window.ParseWindow(up.Options.Window)
 	if err != nil || !w.Open(now) {
 		return nil
 	}

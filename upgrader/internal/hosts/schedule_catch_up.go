@@ -11,8 +11,8 @@ import (
 
 // hostsBehind returns those of a schedule's other hosts that lack a proven update. A schedule that pauses for a person has none,
 // since only its regular patch asks.
-func (s scheduleFacts) hostsBehind(f proving.Facts) (ids []string, err error) {
-	if !proving.Applies(f.Cluster) {
+func (s scheduleFacts) hostsBehind(f proving.ProofFacts) (ids []string, err error) {
+	if !proving.ProofsApply(f.Cluster) {
 		return s.behindAtLevel10(f.Picture), nil
 	}
 	if len(s.first) == 0 || s.Options.HoldAfter > 0 {
@@ -35,7 +35,7 @@ func (s scheduleFacts) hostsBehind(f proving.Facts) (ids []string, err error) {
 	return ids, nil
 }
 
-func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
+func lacksProven(rule proof.ProofRule, h proof.Proof, onlySecurity bool) bool {
 	if len(h.Packages) == 0 { // it may just have been enabled
 		return slices.ContainsFunc(rule.First, func(first proof.FirstHost) bool { return len(first.Baked(rule.Bake)) > 0 })
 	}
@@ -46,7 +46,7 @@ func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
 		}
 	}
 	for _, first := range rule.First {
-		for _, u := range update.Group(h.Unoffered(first.Host), nil) {
+		for _, u := range update.GroupUpdates(h.Unoffered(first.Proof), nil) {
 			if isProven(proof.Offer{Update: u}) {
 				return true
 			}
@@ -55,7 +55,7 @@ func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
 	return false
 }
 
-func (o opening) catchUp(f proving.Facts) ([]choice, error) {
+func (o opening) catchUp(f proving.ProofFacts) ([]choice, error) {
 	if o.CaughtUp {
 		return nil, nil
 	}
@@ -65,7 +65,7 @@ func (o opening) catchUp(f proving.Facts) ([]choice, error) {
 		return nil, err
 	}
 	patch := model.ScheduledPatch{Purpose: model.PatchCatchUp}
-	if proving.Applies(o.Cluster) {
+	if proving.ProofsApply(o.Cluster) {
 		patch.First, patch.Bake = o.schedule.first, o.schedule.Options.Bake
 		patch.RequireApproval = o.schedule.Options.RequireApproval
 	}

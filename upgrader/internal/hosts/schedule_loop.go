@@ -45,7 +45,7 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 		if stored, err := s.readSchedules(); len(stored) == 0 { // the facts cost much more
 			return err
 		}
-		all, failed := proving.Read(s.Records, time.Now(), schedulesOf)
+		all, failed := proving.ReadProofFacts(s.Records, time.Now(), schedulesOf)
 		for _, one := range all {
 			status, earlier := one.PatchScheduleStatus, cmp.Or(one.earlier, &model.Upgrade{}).ID
 			failed = errors.Join(failed, s.followSchedule(ctx, status.PatchSchedule))
@@ -68,7 +68,7 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 
 // startDue starts a schedule's patch if its window is open, or records why it cannot. With pause set, the next try is to wait.
 func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus, now time.Time) (pause bool, err error) {
-	w, err := window.Parse(status.Window)
+	w, err := window.ParseWindow(status.Window)
 	if err != nil || !w.Open(now) {
 		return false, err
 	}

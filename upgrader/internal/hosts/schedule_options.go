@@ -19,13 +19,13 @@ import (
 )
 
 // scheduledRun returns the patch that a schedule starts. Its options pass through the parser of a start request.
-func scheduledRun(schedule model.PatchSchedule) (model.HostRun, start.Request, error) {
+func scheduledRun(schedule model.PatchSchedule) (model.HostRun, start.StartRequest, error) {
 	order := model.HostRun{Patch: true, Security: schedule.Security, RestartOthers: schedule.RestartOthers, Reboot: model.RebootIfNeeded}
 	if schedule.NoReboot {
 		order.Reboot = model.RebootNever
 	}
 	body, _ := json.Marshal(cmp.Or(schedule.Options, &model.PatchOptions{})) // cannot fail for this type
-	o, err := start.Parse(body, time.Now())
+	o, err := start.ParseStart(body, time.Now())
 	o.Options.Window = schedule.Window
 	o.Unattended = true
 	return order, o, err
@@ -39,7 +39,7 @@ func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 	if schedule.HasOptions() && p.Cluster.Level < fsm.WholeHostLevel {
 		return tooNew("an option of the schedule other than --security", p.Cluster)
 	}
-	if window.Monthly(schedule.Window) && p.Cluster.Level < fsm.EstateLevel {
+	if window.IsMonthly(schedule.Window) && p.Cluster.Level < fsm.EstateLevel {
 		return tooNew("a monthly window", p.Cluster)
 	}
 	if schedule.Name != "" && !scheduleName.MatchString(schedule.Name) {
@@ -51,7 +51,7 @@ func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 	}
 	p.Upgrade = &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &order}}
 	p.Upgrade.Members = rollout.HostRows(p.Upgrade, p.Members, nil, ledger.Stamp())
-	options, found := start.Against(p, nil, o)
+	options, found := start.CheckAgainstRecords(p, nil, o)
 	if len(options.Exclude) == len(p.Members) {
 		return model.Problemf(model.Refused, "run option exclude: no host is left to patch: exclude fewer, or use `theseus host schedule off`")
 	}

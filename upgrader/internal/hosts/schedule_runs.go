@@ -29,7 +29,7 @@ type opening struct {
 }
 
 func (s *Service) lookAtOpening(name string, now time.Time) (opening, error) {
-	return proving.Read(s.Records, now, func(f proving.Facts) (opening, error) {
+	return proving.ReadProofFacts(s.Records, now, func(f proving.ProofFacts) (opening, error) {
 		all, err := schedulesOf(f)
 		for _, one := range all {
 			if one.Name == name {
@@ -50,7 +50,7 @@ type choice struct {
 var regularPatch = choice{ScheduledPatch: model.ScheduledPatch{Purpose: model.PatchRegular}}
 
 // choices returns the runs that a schedule could start, in the order in which it tries them. Only a catch-up goes beside another run.
-func (o opening) choices(f proving.Facts) ([]choice, error) {
+func (o opening) choices(f proving.ProofFacts) ([]choice, error) {
 	catchUp, err := o.catchUp(f)
 	if err != nil || o.schedule.earlier != nil {
 		return catchUp, err
@@ -61,7 +61,7 @@ func (o opening) choices(f proving.Facts) ([]choice, error) {
 
 // startNext starts the first choice that is not refused. Otherwise it returns the last refusal.
 func (s *Service) startNext(ctx context.Context, o opening) (started bool, err error) {
-	choices, err := proving.Read(s.Records, o.now, o.choices)
+	choices, err := proving.ReadProofFacts(s.Records, o.now, o.choices)
 	if err != nil {
 		return false, err
 	}
@@ -79,7 +79,7 @@ func (s *Service) startScheduled(ctx context.Context, o opening, c choice) error
 		d, leftOut, err = s.checkFitHosts(ctx, o, c)
 		return d, err
 	}
-	_, err := newrun.Start(check, func(d newrun.Draft) error {
+	_, err := newrun.StartDraft(check, func(d newrun.Draft) error {
 		command := d.HostsStart()
 		command.Schedule, command.Closes = o.schedule.Name, o.Closes
 		command.Missed = o.missed()

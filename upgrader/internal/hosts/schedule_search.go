@@ -37,7 +37,7 @@ func suspectsByHost(v *fsm.View, members map[string]model.Member, first []string
 			return nil, err
 		}
 		takes := func(w model.Withheld) bool {
-			isPending := withheld.Matches(w.PackageVersion, pending, nil)
+			isPending := withheld.Withholds(w.PackageVersion, pending, nil)
 			if _, exists := members[w.SearchOn]; !exists {
 				return isPending && state != nil && state.Undo
 			}

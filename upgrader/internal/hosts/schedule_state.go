@@ -26,10 +26,10 @@ type scheduleFacts struct {
 	earlier       *model.Upgrade     // see earlierPatch
 }
 
-func schedulesOf(f proving.Facts) (all []scheduleFacts, err error) {
+func schedulesOf(f proving.ProofFacts) (all []scheduleFacts, err error) {
 	for _, status := range f.Schedules {
 		s := scheduleFacts{PatchScheduleStatus: status}
-		if s.open, err = window.Parse(s.Window); err != nil {
+		if s.open, err = window.ParseWindow(s.Window); err != nil {
 			return nil, err
 		}
 		if s.progress, err = f.View.ScheduleProgress(s.Name); err != nil {

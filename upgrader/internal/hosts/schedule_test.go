@@ -231,7 +231,7 @@ func TestSchedule_NoRetry(t *testing.T) {
 }
 
 func TestNextAttempt_StartMovedAfterItsPatch(t *testing.T) {
-	w, err := window.Parse("Wed 04:00-06:00")
+	w, err := window.ParseWindow("Wed 04:00-06:00")
 	status := model.PatchScheduleStatus{Last: &model.PatchAttempt{Upgrade: "u", Closes: "2026-12-30T06:00:00Z"}}
 	s := scheduleFacts{attempt: *status.Last, open: w}
 	s.Options = &model.PatchOptions{}

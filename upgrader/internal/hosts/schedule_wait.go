@@ -30,7 +30,7 @@ func (s scheduleFacts) earlierPatch(p ledger.Picture) (running *model.Upgrade) {
 	for _, up := range p.Runs() {
 		ill := func(row model.Progress) bool { return left(row) && (needsRepair(p, up, row) || relapsed(p, up, row)) }
 		switch {
-		case !hostrun.Is(up):
+		case !hostrun.IsPatch(up):
 		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):
 			return up
 		case up.Status() != "working":
@@ -78,7 +78,7 @@ func hasIllService(m model.Member) bool {
 // undoneSince reports whether an undo has finished after an attempt, and so may have removed the cause of its refusal.
 func undoneSince(p ledger.Picture, attempt model.PatchAttempt) bool {
 	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
-		return hostrun.Is(up) && up.Archive.Hosts.Undo && up.Phase == model.PhaseFinished && up.Ended > attempt.At
+		return hostrun.IsPatch(up) && up.Archive.Hosts.Undo && up.Phase == model.PhaseFinished && up.Ended > attempt.At
 	})
 }
 
@@ -94,7 +94,7 @@ func (o opening) maySkipSilent(d newrun.Draft) (may bool) {
 			continue
 		}
 		for _, up := range o.Runs() {
-			if row := up.Member(m.ID); hostrun.Is(up) && row != nil && row.Step == model.StepDone && !row.Verified {
+			if row := up.Member(m.ID); hostrun.IsPatch(up) && row != nil && row.Step == model.StepDone && !row.Verified {
 				return false
 			}
 		}
@@ -104,7 +104,7 @@ func (o opening) maySkipSilent(d newrun.Draft) (may bool) {
 }
 
 func hostRuns(p ledger.Picture) []*model.Upgrade {
-	return those(p.Runs(), func(up *model.Upgrade) bool { return hostrun.Is(up) && !up.Completed })
+	return those(p.Runs(), func(up *model.Upgrade) bool { return hostrun.IsPatch(up) && !up.Completed })
 }
 
 // missed returns the model.PatchAttempt.Missed of an attempt in this opening.
@@ -124,7 +124,7 @@ func (o opening) missed() string {
 
 // refusalWait returns the cause of a refusal. earlier is the run that bars the start, or nil.
 func (o opening) refusalWait(earlier *model.Upgrade) *model.PatchWait {
-	if hostrun.Is(earlier) {
+	if hostrun.IsPatch(earlier) {
 		return &model.PatchWait{Cause: model.WaitEarlierRun, Run: earlier.ID}
 	}
 	w := &model.PatchWait{Cause: model.WaitRefused}

@@ -66,7 +66,7 @@ func TestSchedule_CallsIfChecksKeepFailing(t *testing.T) {
 // withoutN3 has the finding of the real checks for a host that is down.
 type withoutN3 struct{ *cluster }
 
-func (c withoutN3) Obstacles(ctx context.Context, p ledger.Picture, r start.Request,
+func (c withoutN3) Obstacles(ctx context.Context, p ledger.Picture, r start.StartRequest,
 	e readiness.Extent) (model.Options, []model.Finding, error) {
 	options, found, err := c.cluster.Obstacles(ctx, p, r, e)
 	if !options.Beside() || p.Upgrade.Member("3") != nil {

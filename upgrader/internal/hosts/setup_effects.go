@@ -67,13 +67,13 @@ func (a *applying) plannedGuards() (g guards, err error) {
 	}
 	g.Holds.Sources = nil
 	for _, source := range a.after.Alerts {
-		g.Holds.Sources = append(g.Holds.Sources, hold.Source{AlertSource: source.AlertSource})
+		g.Holds.Sources = append(g.Holds.Sources, hold.AlertSource{AlertSource: source.AlertSource})
 	}
 	entries, err := a.Withheld()
 	if err != nil {
 		return g, err
 	}
-	g.withheld = withheld.Versions(those(entries, func(w model.Withheld) bool { return !w.ByHand() }))
+	g.withheld = withheld.WithheldVersions(those(entries, func(w model.Withheld) bool { return !w.ByHand() }))
 	for _, q := range a.after.Withheld {
 		g.withheld = append(g.withheld, estatefile.VersionOf(q))
 	}
@@ -87,7 +87,7 @@ func resolveSchedules(p ledger.Picture, schedules []model.PatchSchedule) (all []
 		s := scheduleFacts{PatchScheduleStatus: model.PatchScheduleStatus{PatchSchedule: one}}
 		s.Options = cmp.Or(s.Options, &model.PatchOptions{})
 		s.first, s.others = label.Scheduled(one, p.Members, p.Labels)
-		s.open, err = window.Parse(s.Window)
+		s.open, err = window.ParseWindow(s.Window)
 		if err != nil {
 			return nil, err
 		}

@@ -54,7 +54,7 @@ func TestSetup_WarnsOfOpenWindow(t *testing.T) {
 func TestSetup_WarnsOfFreedHosts(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.Prometheus = func(context.Context, model.AlertServer, string) ([]string, error) { return []string{"slow"}, nil }
-		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.Source{AlertSource: model.AlertSource{Name: "shop", Query: "up", On: "env=a"}},
+		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "up", On: "env=a"}},
 			Server: model.AlertServer{URL: "https://shop.invalid"}})
 		const file = `labels: {n1: {env: a}, n2: {env: a}}
 blackouts: [{name: freeze, until: 2099-01-01, on: env=a}]

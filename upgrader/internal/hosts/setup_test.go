@@ -195,7 +195,7 @@ func TestSetup_Alerts(t *testing.T) {
 		c.Prometheus = func(_ context.Context, _ model.AlertServer, query string) ([]string, error) {
 			return nil, map[string]error{"wrong": promquery.ErrQuery, "slow": context.DeadlineExceeded}[query]
 		}
-		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.Source{AlertSource: model.AlertSource{Name: "shop", Query: "up"}},
+		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "up"}},
 			Server: model.AlertServer{URL: "https://shop.invalid", CA: "a CA"}})
 		withCA := c.exported()
 		c.applyFile(withCA, true, "")

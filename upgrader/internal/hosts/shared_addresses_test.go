@@ -13,30 +13,30 @@ import (
 // answering has fixed answers from the hosts, by ID.
 type answering struct {
 	Agents
-	statuses map[string]inventory.Status
+	statuses map[string]inventory.InventoryStatus
 }
 
-func (a answering) Statuses(context.Context, map[string]model.Member) map[string]inventory.Status {
+func (a answering) Statuses(context.Context, map[string]model.Member) map[string]inventory.InventoryStatus {
 	return a.statuses
 }
 
 func TestList_SharedAddress(t *testing.T) {
 	const address = "192.0.2.100"
-	holds := inventory.Status{HostStatus: model.HostStatus{FloatingAddresses: []string{address}}}
+	holds := inventory.InventoryStatus{HostStatus: model.HostStatus{FloatingAddresses: []string{address}}}
 	held, found := holds, holds
 	held.AsOf = "2091-01-01T00:00:00Z"
 	found.Shared = []model.SharedAddress{{Address: address, Hosts: []string{"n1", "n2"}}}
 	for name, c := range map[string]struct {
-		n1, n2 inventory.Status
+		n1, n2 inventory.InventoryStatus
 		fault  bool
 	}{
 		"two holders":      {holds, holds, true},
-		"one holder":       {holds, inventory.Status{}, false},
+		"one holder":       {holds, inventory.InventoryStatus{}, false},
 		"earlier answer":   {holds, held, false},
 		"a host's finding": {found, held, true},
 	} {
 		inCluster(t, fsm.Level, func(cluster *cluster) {
-			cluster.Agents = answering{cluster.Agents, map[string]inventory.Status{"1": c.n1, "2": c.n2, "3": {}}}
+			cluster.Agents = answering{cluster.Agents, map[string]inventory.InventoryStatus{"1": c.n1, "2": c.n2, "3": {}}}
 			all, err := cluster.ListOn(t.Context(), "", false)
 			cluster.ok(err)
 			for _, h := range all {

@@ -15,7 +15,7 @@ import (
 )
 
 // check builds the record of a run and collects its findings. order.Only holds names or IDs.
-func (s *Service) check(ctx context.Context, order model.HostRun, o start.Request, by string) (a newrun.Draft, err error) {
+func (s *Service) check(ctx context.Context, order model.HostRun, o start.StartRequest, by string) (a newrun.Draft, err error) {
 	if a.Picture, err = s.look(); err != nil {
 		return a, err
 	}
@@ -44,7 +44,7 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	}
 	archive.Hosts = &order
 	archive.Confirmed = nil // a package of debs may be that of a failed patch
-	return newrun.Check(ctx, s.Checker, a.Picture, archive, o, by)
+	return newrun.CheckDraft(ctx, s.Checker, a.Picture, archive, o, by)
 }
 
 // stagedDebs returns the staged package of debs. It fails if none is staged, or if the request names a
@@ -53,7 +53,7 @@ func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (mo
 	switch {
 	case order.Security:
 		return model.Archive{}, model.Problemf(model.Malformed, "option \"security\": a package of debs does not say which of its debs are security updates: leave this option out")
-	case !hostrun.Is(up) || !up.Archive.Hosts.Offline:
+	case !hostrun.IsPatch(up) || !up.Archive.Hosts.Offline:
 		return model.Archive{}, model.Problemf(model.NotFound, "no package of debs is staged: use `theseus host patch FILE`, or stage it first")
 	}
 	return up.Archive, target.CheckRun(ctx, up)
@@ -61,7 +61,7 @@ func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (mo
 
 // Plan is the dry run of Start. The hosts refresh their package lists, and keep no download.
 func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte) (plan model.HostPlan, err error) {
-	o, err := start.Parse(options, time.Now())
+	o, err := start.ParseStart(options, time.Now())
 	if err != nil {
 		return plan, err
 	}
@@ -94,12 +94,12 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 // StartRun starts a patch or a reboot, with the same run options as an upgrade, and returns the ID of the run. It replaces a
 // failed patch or reboot of the same hosts.
 func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error) {
-	o, err := start.Parse(options, time.Now())
+	o, err := start.ParseStart(options, time.Now())
 	if err != nil {
 		return "", err
 	}
 	check := func() (newrun.Draft, error) { return s.check(ctx, order, o, by) }
-	return newrun.Start(check, func(d newrun.Draft) error {
+	return newrun.StartDraft(check, func(d newrun.Draft) error {
 		if err := s.bindToPlan(ctx, d); err != nil {
 			return err
 		}

@@ -24,9 +24,9 @@ import (
 const undoAwait = 30 * time.Second
 
 // installations returns the updates that the hosts have received: by their IDs, and all together with the newest first.
-func (s *Service) installations(p ledger.Picture) (byHost map[string]received.Host, all received.Host, err error) {
+func (s *Service) installations(p ledger.Picture) (byHost map[string]received.Received, all received.Received, err error) {
 	ids := slices.Sorted(maps.Keys(p.Members))
-	byHost, err = fsm.Read(s.Records, func(v *fsm.View) (map[string]received.Host, error) { return v.Received(ids...) })
+	byHost, err = fsm.Read(s.Records, func(v *fsm.View) (map[string]received.Received, error) { return v.Received(ids...) })
 	for _, id := range ids {
 		all = append(all, byHost[id]...)
 	}
@@ -79,7 +79,7 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 }
 
 // patchNamed returns the ID of the patch that a run belongs to. Only the list of runs knows one that has installed nothing.
-func (s *Service) patchNamed(all received.Host, run string) (string, error) {
+func (s *Service) patchNamed(all received.Received, run string) (string, error) {
 	for _, in := range all {
 		if in.Patch != "" && (target.Is(run, in.Run) || target.Is(run, in.Patch)) {
 			return in.Patch, nil
@@ -98,7 +98,7 @@ func (s *Service) patchNamed(all received.Host, run string) (string, error) {
 }
 
 // refuseEmptyUndo names the last patch that has installed something.
-func refuseEmptyUndo(all received.Host, run string) error {
+func refuseEmptyUndo(all received.Received, run string) error {
 	remedy := "`theseus run list` shows the earlier runs"
 	if i := slices.IndexFunc(all, func(in received.Installation) bool { return in.Patch != "" && in.Run < run }); i >= 0 {
 		remedy = "for the last patch before it that has installed one, run `" + undoCommand(all[i].Run) + "`"
@@ -118,10 +118,10 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 	if err != nil {
 		return nil, err
 	}
-	patch := all.Of(undo.Archive.Hosts.UndoOf)
+	run := all.Of(undo.Archive.Hosts.UndoOf)
 	var last string // the patch's last run; an ID begins with its time
 	sources := map[string]string{}
-	for _, in := range patch {
+	for _, in := range run {
 		last = max(last, in.Run)
 		maps.Copy(sources, in.Sources)
 	}
@@ -133,11 +133,11 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 		}
 	}
 	entries, err := s.Withheld()
-	changes := patch.Packages()
+	changes := run.Packages()
 	explains := func(w model.Withheld) bool {
-		earlierFault := slices.ContainsFunc(patch, func(in received.Installation) bool { return in.Run == w.Run })
-		inPatch := len(update.Withheld(changes, []model.PackageVersion{w.PackageVersion}, sources)) > 0
-		ownFault := w.Run == last || withheld.Matches(w.PackageVersion, blamed, sources)
+		earlierFault := slices.ContainsFunc(run, func(in received.Installation) bool { return in.Run == w.Run })
+		inPatch := len(update.WithheldNames(changes, []model.PackageVersion{w.PackageVersion}, sources)) > 0
+		ownFault := w.Run == last || withheld.Withholds(w.PackageVersion, blamed, sources)
 		return ownFault || inPatch && !earlierFault
 	}
 	if err != nil || slices.ContainsFunc(entries, explains) {
@@ -147,7 +147,7 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 		return hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By+"; an unhealthy service uses it"), nil
 	}
 	var whole []model.Withheld
-	for _, in := range patch { // the hosts may have different versions
+	for _, in := range run { // the hosts may have different versions
 		suspects := hostrun.Suspects(model.HostWork{Packages: in.Packages})
 		whole = append(whole, hostrun.EntriesFor(undo, suspects, sources, "undone by "+undo.By)...)
 	}

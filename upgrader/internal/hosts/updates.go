@@ -19,14 +19,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
 
-// Updates returns the pending updates with the verdicts of proof.Rule, or only those of one package. It reads only the records.
+// Updates returns the pending updates with the verdicts of proof.ProofRule, or only those of one package. It reads only the records.
 func (s *Service) Updates(name string, now time.Time) (model.HostUpdates, error) {
-	return proving.Read(s.Records, now, func(f proving.Facts) (none model.HostUpdates, err error) {
-		if !proving.Applies(f.Cluster) {
+	return proving.ReadProofFacts(s.Records, now, func(f proving.ProofFacts) (none model.HostUpdates, err error) {
+		if !proving.ProofsApply(f.Cluster) {
 			return none, model.Problemf(model.Refused, "the cluster is at protocol level %d, which keeps no record of updates: "+
 				"complete an upgrade of every member to this release", f.Cluster.Level)
 		}
-		if err := withheld.Check(model.PackageVersion{Package: name}); name != "" && err != nil {
+		if err := withheld.CheckWithheld(model.PackageVersion{Package: name}); name != "" && err != nil {
 			return none, err
 		}
 		l, err := listUpdates(f, name)
@@ -37,8 +37,8 @@ func (s *Service) Updates(name string, now time.Time) (model.HostUpdates, error)
 	})
 }
 
-func listUpdates(f proving.Facts, name string) (l updateList, err error) {
-	l = updateList{Facts: f, name: name, places: map[string]int{}, known: map[string]string{}, platforms: map[string]update.Platform{}}
+func listUpdates(f proving.ProofFacts, name string) (l updateList, err error) {
+	l = updateList{ProofFacts: f, name: name, places: map[string]int{}, known: map[string]string{}, platforms: map[string]update.Platform{}}
 	if l.routes, err = routesOf(f); err != nil {
 		return l, err
 	}
@@ -60,7 +60,7 @@ func byName(members map[string]model.Member) []model.Member {
 
 // updateList gathers the hosts for which an update is in the same state.
 type updateList struct {
-	proving.Facts
+	proving.ProofFacts
 	model.HostUpdates
 	name      string
 	routes    []route
@@ -94,7 +94,7 @@ func (l *updateList) addHost(m model.Member) error {
 	}
 	planned := map[*model.Upgrade][]update.Update{}
 	for _, up := range l.Runs() {
-		planned[up] = proving.Planned(up, m.ID)
+		planned[up] = proving.PlannedUpdates(up, m.ID)
 	}
 	for _, o := range h.Offers {
 		u := l.judge(m.ID, h.Platform, o, planned)
@@ -112,7 +112,7 @@ func (l *updateList) addHost(m model.Member) error {
 
 // addUnavailable adds the proven version that a withheld one has replaced before a host could download it. No patch sees that
 // version any more, so nothing else would name it.
-func (l *updateList) addUnavailable(m model.Member, h proof.Host, successor proof.Offer) error {
+func (l *updateList) addUnavailable(m model.Member, h proof.Proof, successor proof.Offer) error {
 	for _, r := range l.routes {
 		if r.run != nil || !slices.Contains(r.schedule.others, m.ID) {
 			continue
@@ -138,7 +138,7 @@ func (l *updateList) addUnavailable(m model.Member, h proof.Host, successor proo
 func (l *updateList) wasSecurity(u update.Update, ids []string) (bool, error) {
 	hosts, err := l.View.Received(ids...)
 	for _, in := range slices.Concat(slices.Collect(maps.Values(hosts))...) {
-		for _, got := range update.Group(in.Packages, in.Sources) {
+		for _, got := range update.GroupUpdates(in.Packages, in.Sources) {
 			if (proof.Offer{Update: got}).Is(u) && isSecurity(got) {
 				return true, nil
 			}
@@ -189,7 +189,7 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 	if best != nil {
 		return *best
 	}
-	v := proof.Rule{Withheld: withheld.Versions(l.Withheld)}.Judge(platform, o)
+	v := proof.ProofRule{Withheld: withheld.WithheldVersions(l.Withheld)}.Judge(platform, o)
 	v.Why = cmp.Or(v.Why, "no run or schedule installs it")
 	return shown(v)
 }
@@ -201,7 +201,7 @@ func withheldReason(entries []model.Withheld, u update.Update) string {
 		sources[system.BareName(one.Name)] = u.Source
 	}
 	for _, entry := range entries {
-		if len(update.Withheld(u.Binaries, []model.PackageVersion{entry.PackageVersion}, sources)) > 0 {
+		if len(update.WithheldNames(u.Binaries, []model.PackageVersion{entry.PackageVersion}, sources)) > 0 {
 			return runview.WithheldReason(entry)
 		}
 	}
@@ -226,7 +226,7 @@ func (l *updateList) add(name string, u model.PendingUpdate) {
 
 func (l *updateList) result() (model.HostUpdates, error) {
 	result := model.HostUpdates{Updates: []model.PendingUpdate{}, Unknown: l.Unknown}
-	source := cmp.Or(l.known[l.name], update.Canonical(l.name))
+	source := cmp.Or(l.known[l.name], update.CanonicalName(l.name))
 	for _, u := range l.Updates {
 		if l.name == "" || u.Source == source || slices.Contains(u.Packages, l.name) || update.NamesKernelOf(l.name, u.Packages) {
 			result.Updates = append(result.Updates, u)

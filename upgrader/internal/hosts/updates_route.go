@@ -20,14 +20,14 @@ import (
 
 // route is a way on which updates reach hosts: an open run, or a schedule.
 type route struct {
-	rule     proof.Rule
+	rule     proof.ProofRule
 	run      *model.Upgrade // nil for a schedule
 	schedule scheduleFacts
 	after    *model.Upgrade // the schedule's open patch, or nil
 }
 
 // routesOf returns the open runs, and then the schedules.
-func routesOf(f proving.Facts) (all []route, err error) {
+func routesOf(f proving.ProofFacts) (all []route, err error) {
 	open := map[string]*model.Upgrade{} // by schedule
 	for _, up := range f.Runs() {
 		if !hostrun.Updates(up) || up.Status() != "working" || up.Stop {
@@ -65,13 +65,13 @@ func isSecurity(u update.Update) bool {
 // takes reports whether a route would bring an update to a host, and whether that host follows others.
 func (r route) takes(id string, o proof.Offer, planned []update.Update) (takes, follows bool) {
 	if r.run != nil {
-		if (proof.Rule{Withheld: r.run.Withheld}).Judge("", o).State == model.UpdateWithheld { // even if it was allowed since
+		if (proof.ProofRule{Withheld: r.run.Withheld}).Judge("", o).State == model.UpdateWithheld { // even if it was allowed since
 			return false, false
 		}
 		row, order := r.run.Member(id), r.run.Archive.Hosts
 		takesAll := len(order.Packages) == 0 && !order.Offline && cmp.Or(hostrun.Purpose(r.run), model.PatchRegular) == model.PatchRegular
 		downloads := row != nil && row.Host == nil && takesAll && (!order.Security || isSecurity(o.Update))
-		return downloads || slices.ContainsFunc(planned, o.Is), proving.Follows(r.run, id)
+		return downloads || slices.ContainsFunc(planned, o.Is), proving.FollowsProofs(r.run, id)
 	}
 	selected := !r.schedule.Security || isSecurity(o.Update)
 	return selected && r.schedule.selects(id), r.rule.Staged && slices.Contains(r.schedule.others, id)
@@ -155,7 +155,7 @@ func (r route) halt() string {
 
 // inWindow returns the first time from t on at which a run may begin a turn.
 func inWindow(up *model.Upgrade, t time.Time) time.Time {
-	if w, err := window.Parse(up.Options.Window); err == nil {
+	if w, err := window.ParseWindow(up.Options.Window); err == nil {
 		return w.Next(t)
 	}
 	return t

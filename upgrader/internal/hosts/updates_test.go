@@ -19,7 +19,7 @@ import (
 var staged = model.PatchSchedule{Window: "Tue 02:00-05:00 UTC", Options: &model.PatchOptions{First: "n1", Bake: "144h"}}
 
 // recordOf returns a host with 600 packages. The first 90 have a version, and an update to 2 if that is 1.
-func recordOf(version string) (h proof.Host) {
+func recordOf(version string) (h proof.Proof) {
 	s := proof.Sight{Installed: map[string]string{}}
 	for i := range 600 {
 		name := fmt.Sprint("p", i)
@@ -36,7 +36,7 @@ func recordOf(version string) (h proof.Host) {
 	return h
 }
 
-func hostCommands(id string, h proof.Host) []fsm.Command {
+func hostCommands(id string, h proof.Proof) []fsm.Command {
 	return []fsm.Command{
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}}),
 		fsm.New(fsm.OpHostState, fsm.HostState{Member: id, State: &model.PatchState{}}),
@@ -49,7 +49,7 @@ func TestUpdates_StatesAndArrivals(t *testing.T) {
 	baked.Batches[1] = proof.Batch{Settled: 144 * time.Hour}
 	held.Offers[0].Binaries[0].LeftOut = system.LeftOutHeld
 	monday := time.Date(2029, 12, 31, 12, 0, 0, 0, time.UTC)
-	for want, first := range map[string]proof.Host{
+	for want, first := range map[string]proof.Proof{
 		"[n1] ready 2030-01-01; [n2] unproven 2030-01-08": recordOf("1"),
 		"[n2] baking 2030-01-08":                          recordOf("2"),
 		"[n2] proven 2030-01-01":                          baked,
@@ -141,7 +141,7 @@ func TestSchedule_CatchUpTakesHostWithoutRecord(t *testing.T) {
 func TestCatchUp_IgnoresNothingUnproven(t *testing.T) {
 	order := &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Purpose: model.PatchCatchUp}}
 	up := &model.Upgrade{Archive: model.Archive{Hosts: order}, Options: model.Options{Ignore: []string{model.IgnoreUnproven}}}
-	if terms := (proving.Facts{}).TermsOfRun(up); len(terms.Ignore) > 0 {
+	if terms := (proving.ProofFacts{}).TermsOfRun(up); len(terms.Ignore) > 0 {
 		t.Errorf("got %+v", terms)
 	}
 }

@@ -57,18 +57,18 @@ func (f *facts) addRecent(v *fsm.View) (err error) {
 
 // turnBetween reports whether a run other than a patch has worked on a host's services or packages between two times. A
 // turn that has taken its own updates back counts too, since its scripts may have left something behind.
-func (f facts) turnBetween(id, patch, from, to string) bool {
+func (f facts) turnBetween(id, run, from, to string) bool {
 	runs := f.Runs()
 	for i := range f.recent {
 		runs = append(runs, &f.recent[i])
 	}
 	for _, up := range runs {
-		samePatch := hostrun.Is(up) && hostrun.PatchID(up) == patch
+		samePatch := hostrun.IsPatch(up) && hostrun.PatchID(up) == run
 		if samePatch || kind.Of(up).MovesCluster {
 			continue
 		}
 		for _, row := range up.Members {
-			untouched := hostrun.Is(up) && hostrun.Untouched(row)
+			untouched := hostrun.IsPatch(up) && hostrun.Untouched(row)
 			if row.ID == id && !untouched && row.Claimed > from && row.Claimed <= to {
 				return true
 			}

@@ -17,7 +17,7 @@ func alertWaits(f facts) (all []wait) {
 		due := f.DueHolds(up, f.now)
 		for _, h := range f.HoldsOf(up, f.now) {
 			stopsBake := dispatch.Baking(up) && len(h.First) > 0
-			stopsTurn := slices.ContainsFunc(due, func(other hold.Hold) bool { return other.Cause == h.Cause && other.Name == h.Name })
+			stopsTurn := slices.ContainsFunc(due, func(other hold.RunHold) bool { return other.Cause == h.Cause && other.Name == h.Name })
 			since := max(h.Since, up.Since)
 			_, hadWindow := f.firstOpening(up, since)
 			costsTurn := stopsTurn && hadWindow && up.Paused == nil && up.Turn == nil

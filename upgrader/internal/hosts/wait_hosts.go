@@ -57,8 +57,8 @@ func (f facts) illHost(id, since string) (w wait) {
 		switch row := up.Member(id); {
 		case row == nil:
 		case up.Status() == "working" && slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) && !rollout.Finished(*row),
-			up.Status() == "working" && hostrun.Is(up) && up.Archive.Hosts.Undo,
-			dispatch.Baking(up) && slices.Contains(up.Options.First, id), hostrun.Is(up) && needsRepair(f.Picture, up, *row):
+			up.Status() == "working" && hostrun.IsPatch(up) && up.Archive.Hosts.Undo,
+			dispatch.Baking(up) && slices.Contains(up.Options.First, id), hostrun.IsPatch(up) && needsRepair(f.Picture, up, *row):
 			return wait{}
 		case f.received[id].PatchedSince(hostrun.PatchID(up)): // the later patch may have replaced this run's updates
 		case up.Phase == model.PhaseFinished, row.Verified, !relapsed(f.Picture, up, *row):
@@ -134,7 +134,7 @@ func (f facts) securityWaits(h coveredHost, s scheduleFacts) (all []wait) {
 		version, entry := model.PackageVersion{Package: system.BareName(u.Package), Version: u.Version}, f.entryFor(u)
 		justWithheld := entry != nil && u.LeftOut == ""
 		justAllowed := entry == nil && u.LeftOut == system.LeftOutWithheld
-		if justWithheld || justAllowed || withheld.Check(version) != nil { // the host will report anew, or no command can name it
+		if justWithheld || justAllowed || withheld.CheckWithheld(version) != nil { // the host will report anew, or no command can name it
 			continue
 		}
 		reason := u.LeftOut
@@ -161,7 +161,7 @@ func (f facts) entryFor(u model.WaitingUpdate) *model.Withheld {
 	changes := []model.PackageChange{{Name: u.Package, To: u.Version}}
 	sources := map[string]string{system.BareName(u.Package): u.Source}
 	for _, entry := range f.withheld {
-		if len(update.Withheld(changes, []model.PackageVersion{entry.PackageVersion}, sources)) > 0 {
+		if len(update.WithheldNames(changes, []model.PackageVersion{entry.PackageVersion}, sources)) > 0 {
 			return &entry
 		}
 	}

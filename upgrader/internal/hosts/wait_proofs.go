@@ -24,7 +24,7 @@ type proofFacts struct {
 	platforms map[string]update.Platform // by ID
 	// held has the updates that the first hosts leave out themselves, by name. Each has the age of the versions that it has superseded.
 	held  map[string][]model.DatedUpdate
-	first map[string]proof.Host  // the records of the first hosts, by name
+	first map[string]proof.Proof // the records of the first hosts, by name
 	gone  []model.PackageVersion // see goneUpdates
 }
 
@@ -35,12 +35,12 @@ type proofCache struct {
 	expires time.Time
 }
 
-func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFacts, error) {
+func (c *proofCache) read(f proving.ProofFacts, schedules []scheduleFacts) (proofFacts, error) {
 	var first []string
 	for _, s := range schedules {
 		first = local.AppendMissing(first, s.first...)
 	}
-	if !proving.Applies(f.Cluster) || len(first) == 0 {
+	if !proving.ProofsApply(f.Cluster) || len(first) == 0 {
 		return proofFacts{}, nil
 	}
 	c.Lock()
@@ -57,7 +57,7 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 	if err != nil {
 		return proofFacts{}, err
 	}
-	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}, map[string]proof.Host{}, gone}
+	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}, map[string]proof.Proof{}, gone}
 	for _, id := range first {
 		name := f.Members[id].Name
 		recorded, err := f.View.RecordedHost(name)
@@ -109,7 +109,7 @@ func unprovenUpdates(f facts) (all []wait) {
 	for _, u := range f.updates {
 		version := model.PackageVersion{Package: u.Source, Version: u.Version}
 		stuck := isStuck(u) && !slices.Contains(f.gone, version)
-		if !stuck || withheld.Check(version) != nil { // a host's text must not reach a command unchecked
+		if !stuck || withheld.CheckWithheld(version) != nil { // a host's text must not reach a command unchecked
 			continue
 		}
 		for _, name := range u.WaitsFor {
@@ -144,7 +144,7 @@ func unavailableFixes(f facts) (all []wait) {
 		calls := func(other model.PendingUpdate) bool {
 			return other.Source == u.Source && other.State == model.UpdateWithheld && other.Security
 		}
-		if !u.Security || slices.ContainsFunc(f.updates, calls) || withheld.Check(version) != nil {
+		if !u.Security || slices.ContainsFunc(f.updates, calls) || withheld.CheckWithheld(version) != nil {
 			continue
 		}
 		for _, name := range u.Hosts {

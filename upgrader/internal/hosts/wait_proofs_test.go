@@ -37,7 +37,7 @@ func TestUnprovenUpdates_CountFromTheInstallation(t *testing.T) {
 	s.offered("n2", model.UpdateUnproven, "n1")
 	s.updates[0].Packages = []string{"a"}
 	installed := model.Stamp(s.now)
-	s.first = map[string]proof.Host{"n1": {Packages: map[string]proof.Package{"a": {Version: "2", Changed: installed}}}}
+	s.first = map[string]proof.Proof{"n1": {Packages: map[string]proof.Package{"a": {Version: "2", Changed: installed}}}}
 	if got := unprovenUpdates(s.facts); len(got) != 1 || got[0].Since != installed {
 		t.Errorf("got %v, want one wait since %s", got, installed)
 	}

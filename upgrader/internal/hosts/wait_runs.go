@@ -70,7 +70,7 @@ func failedTurn(f facts, up *model.Upgrade, row model.Progress) wait {
 	if up.Phase != model.PhaseFailed || !ill(row) {
 		return wait{}
 	}
-	w := f.newWait("unrepaired", "ill/"+up.ID, up.ID, up.Ended, withheld.Reason(legacy.CauseIn(up, row.Reason)), row.ID)
+	w := f.newWait("unrepaired", "ill/"+up.ID, up.ID, up.Ended, withheld.ShortReason(legacy.CauseIn(up, row.Reason)), row.ID)
 	if those(up.Members, ill)[0].ID != row.ID {
 		w.key += "/" + row.ID
 	}
@@ -170,7 +170,7 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 	case seen.Cause == model.BakeAlert, seen.Cause == model.BakeAlertRepeated: // see alertWaits
 		return wait{}
 	case seen.Cause == model.BakeApproval:
-		waiting := those(hostsOn(f.Picture, ""), func(id string) bool { return len(proving.Planned(up, id)) > 0 })
+		waiting := those(hostsOn(f.Picture, ""), func(id string) bool { return len(proving.PlannedUpdates(up, id)) > 0 })
 		return f.newWait(model.WaitApproval, "approval/"+up.ID, up.ID, seen.Since, seen.Why, waiting...)
 	case seen.Cause == model.BakeNetwork, seen.Cause == model.BakeLosses:
 		w.Cause = model.WaitCause(seen.Cause)

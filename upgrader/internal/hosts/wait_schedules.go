@@ -106,7 +106,7 @@ func (f facts) doubt(suspect model.Withheld) string {
 		return "a person has withheld or downgraded another"
 	}
 	recovered := func(in received.Installation) bool {
-		return in.FailedBake != "" && in.PassedBake != "" && withheld.Matches(suspect.PackageVersion, in.Packages, in.Sources)
+		return in.FailedBake != "" && in.PassedBake != "" && withheld.Withholds(suspect.PackageVersion, in.Packages, in.Sources)
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.received)) {
 		if name := f.Members[id].Name; f.runsOn(name, suspect) && slices.ContainsFunc(f.received[id], recovered) {
@@ -124,7 +124,7 @@ func unpartedSuspects(f facts) (all []wait) {
 		byRun[entry.Run] = append(byRun[entry.Run], entry)
 	}
 	isPending := func(entry model.Withheld) bool {
-		return withheld.Matches(entry.PackageVersion, f.pending, nil)
+		return withheld.Withholds(entry.PackageVersion, f.pending, nil)
 	}
 	for _, run := range slices.Sorted(maps.Keys(byRun)) {
 		w := f.newWait("suspects", "suspects/"+run, run, byRun[run][0].At, "")

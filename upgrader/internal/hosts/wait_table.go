@@ -140,7 +140,7 @@ func waitTable() []waitRow {
 		{cause: "no-schedule", after: atOnce, text: unscheduled, command: newSchedule},
 		{cause: "unscheduled", after: atOnce, text: unscheduled + "; check its labels, and --on and --exclude",
 			command: "theseus host schedule", choices: or("to patch it without first hosts", newSchedule)},
-		{cause: "foreign-restart", after: atOnce, command: takeover.Command, onHost: true,
+		{cause: "foreign-restart", after: atOnce, command: takeover.TakeoverCommand, onHost: true,
 			text: "NAME was restarted on HOST while another tool updated WHY: make such updates in a maintenance, and take the host over"},
 
 		{cause: model.WaitBlackout, find: blackoutWaits, after: never, text: "HOSTS must wait for WHY"},

@@ -33,7 +33,7 @@ func newScene(t *testing.T) *scene {
 	s.Members = map[string]model.Member{"1": {ID: "1", Name: "n1"}, "2": {ID: "2", Name: "n2"}}
 	weekly := model.PatchSchedule{Name: "weekly", Window: "Sun 02:00-05:00 UTC", RestartOthers: true,
 		Options: &model.PatchOptions{First: "n1", Bake: "72h"}}
-	open, err := window.Parse(weekly.Window)
+	open, err := window.ParseWindow(weekly.Window)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func (s *scene) ill(id string, patches ...string) {
 	s.troubles.Open = append(s.troubles.Open,
 		model.Trouble{Type: model.NoticeServiceUnhealthy, Service: "db", Since: s.since, Hosts: []model.TroubledHost{{ID: id}}})
 	for _, run := range patches {
-		s.received = map[string]received.Host{id: {{Run: run, Patch: run, At: s.since, Undoable: true}}}
+		s.received = map[string]received.Received{id: {{Run: run, Patch: run, At: s.since, Undoable: true}}}
 	}
 }
 
@@ -124,8 +124,8 @@ func (s *scene) blackout(on string) {
 }
 
 func (s *scene) alerts(failure string, series ...hold.Series) {
-	seen := hold.Seen{Since: s.since, Error: failure, Series: series}
-	s.Holds.Sources = []hold.Source{{AlertSource: model.AlertSource{Name: "shop"}, Seen: seen}}
+	seen := hold.AlertsSeen{Since: s.since, Error: failure, Series: series}
+	s.Holds.Sources = []hold.AlertSource{{AlertSource: model.AlertSource{Name: "shop"}, Seen: seen}}
 }
 
 // waitCases has a case for each row of waitTable: the key of its call or "", a part of its text, and its facts.
@@ -458,7 +458,7 @@ func TestWaits_FailedWithAnotherPatch(t *testing.T) {
 		row := s.failed("1", "")
 		row.Host.Packages = nil
 		row.Host.Blame = &model.Blame{Packages: updatesOf("a"), InBake: true}
-		s.received = map[string]received.Host{"1": {in}}
+		s.received = map[string]received.Received{"1": {in}}
 		if got := s.call(s.waits()[0], model.Patching{}).Command; got != want {
 			t.Errorf("with the updates of the %s patch: %s, want %s", in.Patch, got, want)
 		}
@@ -477,7 +477,7 @@ func TestWaits_BakeOfAnotherPatch(t *testing.T) {
 	s := newScene(t)
 	s.stands(model.BakeFault, "")
 	s.run().Member("2").Host = &model.HostWork{Packages: updatesOf("a")}
-	s.received = map[string]received.Host{"1": {{Run: "other", Patch: "other", Packages: updatesOf("a"), Undoable: true}}}
+	s.received = map[string]received.Received{"1": {{Run: "other", Patch: "other", Packages: updatesOf("a"), Undoable: true}}}
 	if got := s.call(s.waits()[0], model.Patching{}); got.Command != "theseus run undo other" || got.Undo != "other" {
 		t.Errorf("advises %+v, although that run has installed nothing", got)
 	}

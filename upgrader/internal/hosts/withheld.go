@@ -94,12 +94,12 @@ func (s *Service) Allow(ctx context.Context, one model.PackageVersion) error {
 
 // allowing returns the commands that remove the entries for one. fsm compares names and versions literally, and an entry
 // may have those of a signed source, or of another binary.
-func allowing(one model.PackageVersion, found inventory.Package, all []model.Withheld) (commands []fsm.Allow) {
+func allowing(one model.PackageVersion, found inventory.PackageAnswer, all []model.Withheld) (commands []fsm.Allow) {
 	ofSource := func(version string) string { return cmp.Or(found.Versions[version], update.WithoutRebuild(version)) }
 	for _, w := range entriesOf(one.Package, found, all) {
 		c := fsm.Allow{PackageVersion: model.PackageVersion{Package: one.Package, Version: one.Version, Source: w.Source}}
-		if !withheld.Covers(one, w.Version) {
-			if !withheld.Covers(model.PackageVersion{Version: ofSource(one.Version)}, ofSource(w.Version)) {
+		if !withheld.VersionCovers(one, w.Version) {
+			if !withheld.VersionCovers(model.PackageVersion{Version: ofSource(one.Version)}, ofSource(w.Version)) {
 				continue
 			}
 			c.Version = w.Version
@@ -112,10 +112,10 @@ func allowing(one model.PackageVersion, found inventory.Package, all []model.Wit
 }
 
 // entriesOf returns the entries of a package and its source.
-func entriesOf(name string, found inventory.Package, all []model.Withheld) (entries []model.Withheld) {
+func entriesOf(name string, found inventory.PackageAnswer, all []model.Withheld) (entries []model.Withheld) {
 	for _, w := range all {
-		source := update.Canonical(w.Source)
-		if w.Package == name || source == cmp.Or(found.Source, update.Canonical(name)) || slices.Contains(found.Kernels, source) {
+		source := update.CanonicalName(w.Source)
+		if w.Package == name || source == cmp.Or(found.Source, update.CanonicalName(name)) || slices.Contains(found.Kernels, source) {
 			entries = append(entries, w)
 		}
 	}
@@ -123,10 +123,10 @@ func entriesOf(name string, found inventory.Package, all []model.Withheld) (entr
 }
 
 // noEntry refuses to allow a version, and names the entries that may have been meant.
-func noEntry(one model.PackageVersion, found inventory.Package, all []model.Withheld) error {
+func noEntry(one model.PackageVersion, found inventory.PackageAnswer, all []model.Withheld) error {
 	var names, meant []string
 	for _, w := range all {
-		names = append(names, w.Package, update.Canonical(w.Source))
+		names = append(names, w.Package, update.CanonicalName(w.Source))
 	}
 	for _, w := range entriesOf(one.Package, found, all) {
 		meant = append(meant, w.String())
@@ -172,20 +172,20 @@ func (s *Service) lookFor(one model.PackageVersion) (ledger.Picture, error) {
 		return p, model.Problemf(model.Refused, "the cluster is at protocol level %d, which withholds no versions: "+
 			"complete an upgrade of every member to this release", p.Cluster.Level)
 	}
-	return p, withheld.Check(one)
+	return p, withheld.CheckWithheld(one)
 }
 
 // findPackage merges the hosts' answers about a package. It refuses a name that none knows, which would protect nothing.
-func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string) (found inventory.Package, err error) {
+func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string) (found inventory.PackageAnswer, err error) {
 	answers := s.Agents.Packages(ctx, p.Members, name)
-	found = inventory.Package{New: true, Versions: map[string]string{}}
+	found = inventory.PackageAnswer{New: true, Versions: map[string]string{}}
 	var silent, similar []string
 	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
 		answer, answered := answers[id]
 		if !answered {
 			silent = append(silent, id)
 		}
-		found.Source = cmp.Or(found.Source, update.Canonical(answer.Source))
+		found.Source = cmp.Or(found.Source, update.CanonicalName(answer.Source))
 		found.New = found.New && (answer.New || answer.Source == "")
 		maps.Copy(found.Versions, answer.Versions)
 		found.Kernels = local.AppendMissing(found.Kernels, answer.Kernels...)
@@ -224,7 +224,7 @@ func frozenVersions(p ledger.Picture, meant []string) (versions []string) {
 // unmatched warns of a version that may be misspelt, or returns "". It may also be one that the hosts have not seen yet.
 // tools is Package.Tools: such a version is right, but it may have been taken for that of a pending kernel.
 func unmatched(one model.PackageVersion, pending, tools []string) string {
-	covers := func(version string) bool { return withheld.Covers(one, version) }
+	covers := func(version string) bool { return withheld.VersionCovers(one, version) }
 	if one.Version == "" || slices.ContainsFunc(pending, covers) {
 		return ""
 	}

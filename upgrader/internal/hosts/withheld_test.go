@@ -13,11 +13,11 @@ import (
 )
 
 // Packages has only n2 know some packages. n3 does not answer.
-func (c *cluster) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
-	installed := map[string]inventory.Package{"db": {Source: "dbs", Pending: []string{"1:2-1"}}, "bd": {Nearest: "db"},
+func (c *cluster) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.PackageAnswer {
+	installed := map[string]inventory.PackageAnswer{"db": {Source: "dbs", Pending: []string{"1:2-1"}}, "bd": {Nearest: "db"},
 		"new": {Source: "new", New: true}, "lvm2": {Source: "lvm2", Versions: map[string]string{"2:1.02-1": "2.03-1"}},
 		"linux": {Source: "linux", Kernels: []string{"linux-aws"}, Pending: []string{"6.8.0-1010.10"}, Tools: []string{"6.8.0-35.35"}}}
-	return map[string]inventory.Package{"1": {}, "2": installed[name]}
+	return map[string]inventory.PackageAnswer{"1": {}, "2": installed[name]}
 }
 
 func (c *cluster) withhold(name, version, reason string) (warning string, err error) {

@@ -106,10 +106,10 @@ func (*estate) Call(context.Context, string, string, any, any) error { return ni
 func (*estate) Leading() bool                                        { return true }
 func (*estate) Leadership() <-chan struct{}                          { return nil }
 
-func (e *estate) Statuses(_ context.Context, members map[string]model.Member) map[string]inventory.Status {
-	all := map[string]inventory.Status{}
+func (e *estate) Statuses(_ context.Context, members map[string]model.Member) map[string]inventory.InventoryStatus {
+	all := map[string]inventory.InventoryStatus{}
 	for id := range members {
-		all[id] = inventory.Status{HostStatus: e.status}
+		all[id] = inventory.InventoryStatus{HostStatus: e.status}
 	}
 	return all
 }
@@ -164,7 +164,7 @@ func (e *estate) publish(day int) {
 }
 
 func (e *estate) patch(id string) {
-	up := model.Upgrade{ID: id, By: "the schedule of eve", Phase: model.PhaseStaged, Archive: model.Archive{Digest: id, Hosts: &patch}}
+	up := model.Upgrade{ID: id, By: "the schedule of eve", Phase: model.PhaseStaged, Archive: model.Archive{Digest: id, Hosts: &hostsPatch}}
 	for _, host := range e.hosts {
 		boot := model.Boot{ID: rand.Text(), Kernel: "6.1.0-40-amd64"}
 		work := model.HostWork{Packages: e.status.Packages, Fixes: e.status.Fixes, Before: boot, After: boot}
@@ -209,14 +209,14 @@ func (e *estate) play(first, last int) {
 func (e *estate) restored() (*estate, int) {
 	var file bytes.Buffer
 	e.ok(e.store.View(func(v *fsm.View) error {
-		_, err := v.WriteBackup(&file, model.BackupHeader{Format: backupfile.Format})
+		_, err := v.WriteBackup(&file, model.BackupHeader{Format: backupfile.BackupFormat})
 		return err
 	}))
 	size := file.Len()
 	next := newEstate(e.t, len(e.hosts), e.now)
 	next.status = e.status
 	put := fsm.RestorePut{ID: "r"}
-	found, err := backupfile.Read(&file, func(_ model.BackupHeader, r backupfile.Record) error {
+	found, err := backupfile.ReadBackup(&file, func(_ model.BackupHeader, r backupfile.Record) error {
 		put.Records = append(put.Records, r)
 		return nil
 	})
@@ -235,7 +235,7 @@ func (e *estate) verify(run string) error {
 		}
 		ca, err := fsm.Past{View: v}.ReceiptCA(run)
 		e.ok(err)
-		r, err := receiptfile.Verify(kept.Receipt, []byte(ca))
+		r, err := receiptfile.VerifyReceipt(kept.Receipt, []byte(ca))
 		if err == nil && (r.Upgrade != run || len(r.Members) != len(e.hosts) || len(r.Members[0].Host.Fixes) != 1) {
 			e.t.Errorf("the receipt of %s is %+v", run, r)
 		}

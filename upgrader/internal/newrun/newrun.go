@@ -16,9 +16,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// Checker runs the preflight checks.
-type Checker interface {
-	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
+// DraftChecker runs the preflight checks.
+type DraftChecker interface {
+	Obstacles(ctx context.Context, p ledger.Picture, o start.StartRequest, e readiness.Extent) (model.Options, []model.Finding, error)
 }
 
 // Draft is a run that is not recorded yet.
@@ -28,8 +28,8 @@ type Draft struct {
 	Beside         []string // see start.Admit
 }
 
-// Check builds the record of the run that archive a describes, admits it beside the others in p, and collects its findings.
-func Check(ctx context.Context, checker Checker, p ledger.Picture, a model.Archive, o start.Request, by string) (d Draft, err error) {
+// CheckDraft builds the record of the run that archive a describes, admits it beside the others in p, and collects its findings.
+func CheckDraft(ctx context.Context, checker DraftChecker, p ledger.Picture, a model.Archive, o start.StartRequest, by string) (d Draft, err error) {
 	if !o.At.IsZero() {
 		return d, model.Problemf(model.Refused, "run option at: only the start of a staged package can be scheduled: "+
 			"use --window, or for regular patches `theseus host schedule`")
@@ -52,9 +52,9 @@ func Check(ctx context.Context, checker Checker, p ledger.Picture, a model.Archi
 	return d, err
 }
 
-// Start proposes the draft that check returns, unless a finding refuses it, and returns the ID of the run. It repeats both
+// StartDraft proposes the draft that check returns, unless a finding refuses it, and returns the ID of the run. It repeats both
 // calls while other runs begin in between.
-func Start(check func() (Draft, error), propose func(Draft) error) (id string, err error) {
+func StartDraft(check func() (Draft, error), propose func(Draft) error) (id string, err error) {
 	return start.Racing(func() (string, error) {
 		d, err := check()
 		if err != nil {
@@ -70,5 +70,5 @@ func Start(check func() (Draft, error), propose func(Draft) error) (id string, e
 // HostsStart returns the command that starts a draft whose kind has the trait TakesHost.
 func (d Draft) HostsStart() fsm.HostsStart {
 	up := d.Upgrade
-	return fsm.HostsStart{Upgrade: *up, Beside: d.Beside, Note: start.Note(d.Picture, up.Options, up.By) + start.Accepted(up.By, d.Findings)}
+	return fsm.HostsStart{Upgrade: *up, Beside: d.Beside, Note: start.FirstNote(d.Picture, up.Options, up.By) + start.AcceptedFindings(up.By, d.Findings)}
 }

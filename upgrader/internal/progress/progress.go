@@ -9,35 +9,35 @@ import (
 	"time"
 )
 
-// Deadline ends a context unless it is extended in time.
-type Deadline struct {
+// IdleDeadline ends a context unless it is extended in time.
+type IdleDeadline struct {
 	limit  time.Duration
 	timer  *time.Timer
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 }
 
-// Within returns a context that ends after limit without progress. The caller calls Stop.
-func Within(ctx context.Context, limit time.Duration) (context.Context, *Deadline) {
+// WithIdleLimit returns a context that ends after limit without progress. The caller calls Stop.
+func WithIdleLimit(ctx context.Context, limit time.Duration) (context.Context, *IdleDeadline) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(limit, func() { cancel(fmt.Errorf("no progress for %s", limit)) })
-	return ctx, &Deadline{limit: limit, timer: timer, ctx: ctx, cancel: cancel}
+	return ctx, &IdleDeadline{limit: limit, timer: timer, ctx: ctx, cancel: cancel}
 }
 
 // Stop ends the context.
-func (d *Deadline) Stop() {
+func (d *IdleDeadline) Stop() {
 	d.cancel(nil)
 	d.timer.Stop()
 }
 
 // Limit returns the time that may pass without progress.
-func (d *Deadline) Limit() time.Duration { return d.limit }
+func (d *IdleDeadline) Limit() time.Duration { return d.limit }
 
 // Extend records progress.
-func (d *Deadline) Extend() { d.timer.Reset(d.limit) }
+func (d *IdleDeadline) Extend() { d.timer.Reset(d.limit) }
 
 // Poll calls advanced in the background, ten times per limit, and extends the deadline when it returns true.
-func (d *Deadline) Poll(advanced func(context.Context) bool) {
+func (d *IdleDeadline) Poll(advanced func(context.Context) bool) {
 	go func() {
 		for tick := time.Tick(d.limit / 10); ; {
 			select {
@@ -53,11 +53,11 @@ func (d *Deadline) Poll(advanced func(context.Context) bool) {
 }
 
 // Reader counts each byte read from r as progress.
-func (d *Deadline) Reader(r io.Reader) io.Reader { return reader{r, d} }
+func (d *IdleDeadline) Reader(r io.Reader) io.Reader { return reader{r, d} }
 
 type reader struct {
 	io.Reader
-	deadline *Deadline
+	deadline *IdleDeadline
 }
 
 func (r reader) Read(p []byte) (int, error) {

@@ -10,7 +10,7 @@ import (
 func TestReader_ExtendsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		ctx, d := Within(t.Context(), 10*time.Second)
+		ctx, d := WithIdleLimit(t.Context(), 10*time.Second)
 		defer d.Stop()
 		r := d.Reader(strings.NewReader("abc"))
 		for range 4 { // the last read gets nothing

@@ -21,8 +21,8 @@ const (
 	turnLimit   = 5 * time.Minute // time for a member to drain and re-execute; it gets the same time again to become healthy
 )
 
-// Progress is the part of a jobs.Attempt that a restart uses.
-type Progress interface {
+// RestartProgress is the part of a jobs.Attempt that a restart uses.
+type RestartProgress interface {
 	Job() model.Job
 	Log(format string, args ...any)
 	Save(ctx context.Context, done, total int64, checkpoint string) error
@@ -56,7 +56,7 @@ func order(members map[string]model.Member, last string) []model.Member {
 }
 
 // Run is the job's action. A failed restart is not retried, and the member that had the turn loses it.
-func (r *Restarter) Run(ctx context.Context, a Progress) error {
+func (r *Restarter) Run(ctx context.Context, a RestartProgress) error {
 	run := &run{Restarter: r, progress: a, at: parseCheckpoint(a.Job().Checkpoint)}
 	err := run.all(ctx)
 	if err == nil || ctx.Err() != nil || errors.Is(err, jobs.ErrAgain) || errors.Is(err, jobs.ErrStale) {
@@ -69,7 +69,7 @@ func (r *Restarter) Run(ctx context.Context, a Progress) error {
 // run holds the state of a restart while one leader carries it out.
 type run struct {
 	*Restarter
-	progress    Progress
+	progress    RestartProgress
 	at          checkpoint
 	done, total int64
 }

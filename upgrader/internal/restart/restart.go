@@ -27,16 +27,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Action is the name of the job.
-const Action = model.RestartAction
+// RestartAction is the name of the job.
+const RestartAction = model.RestartAction
 
 const (
 	pathCheck = "/restart/check"
 	pathTurn  = "/restart/turn"
 )
 
-// Cluster is the Restarter's interface to the cluster.
-type Cluster interface {
+// RestartCluster is the Restarter's interface to the cluster.
+type RestartCluster interface {
 	peer.Caller
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 	ReadIndex(ctx context.Context) error
@@ -44,8 +44,8 @@ type Cluster interface {
 	Voters() []string
 }
 
-// Records reads this member's records.
-type Records interface {
+// RestartRecords reads this member's records.
+type RestartRecords interface {
 	Look() (ledger.Picture, error)
 	Jobs() ([]model.Job, error)
 	Applied() uint64
@@ -71,28 +71,28 @@ type Daemon interface {
 	Reexec(ctx context.Context) error
 }
 
-// Config holds a Restarter's dependencies.
-type Config struct {
+// RestartConfig holds a Restarter's dependencies.
+type RestartConfig struct {
 	Self    model.Member
-	Records Records
-	Cluster Cluster
+	Records RestartRecords
+	Cluster RestartCluster
 	Daemon  Daemon
 	Log     *slog.Logger
 }
 
 // Restarter runs rolling restarts on the leader, and this member's turn in them.
 type Restarter struct {
-	Config
+	RestartConfig
 
 	mu      sync.Mutex
-	asked   bool    // the leader has announced a turn
-	failed  attempt // the last attempt in which this member gave up its turn
-	failure string  // the reason for that
+	asked   bool       // the leader has announced a turn
+	failed  restartTry // the last attempt in which this member gave up its turn
+	failure string     // the reason for that
 }
 
-// New returns a Restarter and registers its handlers for calls from other members.
-func New(c Config) *Restarter {
-	r := &Restarter{Config: c}
+// NewRestarter returns a Restarter and registers its handlers for calls from other members.
+func NewRestarter(c RestartConfig) *Restarter {
+	r := &Restarter{RestartConfig: c}
 	c.Cluster.Handle(pathCheck, func(context.Context, json.RawMessage) (any, error) { return checkAnswer{r.Daemon.Check()}, nil })
 	c.Cluster.Handle(pathTurn, r.answerTurn)
 	return r
@@ -102,15 +102,15 @@ func New(c Config) *Restarter {
 func (r *Restarter) Last() (last *model.Job, err error) {
 	all, err := r.Records.Jobs()
 	for _, j := range all {
-		if j.Action == Action && (last == nil || j.Number > last.Number) {
+		if j.Action == RestartAction && (last == nil || j.Number > last.Number) {
 			last = &j
 		}
 	}
 	return last, err
 }
 
-// Active reports whether a job is running or about to run. j may be nil.
-func Active(j *model.Job) bool {
+// JobActive reports whether a job is running or about to run. j may be nil.
+func JobActive(j *model.Job) bool {
 	return j != nil && (j.State == model.JobRunning || j.State == model.JobWaiting)
 }
 
@@ -133,7 +133,7 @@ func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
 	if n := len(r.Cluster.Voters()); !rollout.CanSpareVoter(n) && !ignoreQuorum {
 		return model.Problemf(model.Refused, "a cluster of %s loses its quorum while one restarts, and requests wait until it is back: add voters, or accept that with --ignore quorum", model.Counted(n, "voter"))
 	}
-	ctx, cancel := context.WithTimeout(ctx, callLimit)
+	ctx, cancel := context.WithTimeout(ctx, restartCallLimit)
 	defer cancel()
 	problems := peer.Gather(ctx, p.Members, func(ctx context.Context, m model.Member) (found []string) {
 		var a checkAnswer
@@ -168,7 +168,7 @@ func upgrading(p ledger.Picture) error {
 // retry calls try until it returns nil, and returns its last error after limit.
 func retry(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
 	for until := time.Now().Add(limit); ; {
-		once, cancel := context.WithTimeout(ctx, callLimit)
+		once, cancel := context.WithTimeout(ctx, restartCallLimit)
 		err := try(once)
 		cancel()
 		if _, final := err.(stop); err == nil || final {
@@ -184,8 +184,8 @@ func retry(ctx context.Context, limit time.Duration, try func(context.Context) e
 }
 
 const (
-	callLimit = 20 * time.Second
-	pollEvery = 200 * time.Millisecond
+	restartCallLimit = 20 * time.Second
+	pollEvery        = 200 * time.Millisecond
 )
 
 // stop wraps an error that neither retry nor the job runner should retry.

@@ -47,7 +47,7 @@ type node struct {
 }
 
 func newWorld() *world {
-	w := &world{leader: "a", voters: []string{"a", "b", "c"}, nodes: map[string]*node{}, job: model.Job{ID: "j", Action: Action, State: model.JobRunning},
+	w := &world{leader: "a", voters: []string{"a", "b", "c"}, nodes: map[string]*node{}, job: model.Job{ID: "j", Action: RestartAction, State: model.JobRunning},
 		picture: ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Members: map[string]model.Member{}}}
 	for _, id := range []string{"a", "b", "c", "d"} {
 		w.picture.Members[id] = model.Member{ID: id, Name: id, Observer: id == "d"}
@@ -58,7 +58,7 @@ func newWorld() *world {
 }
 
 func (n *node) boot(boot string) {
-	n.r = New(Config{Self: model.Member{ID: n.id, Name: n.id, Boot: boot}, Records: n, Cluster: n, Daemon: n, Log: slog.New(slog.DiscardHandler)})
+	n.r = NewRestarter(RestartConfig{Self: model.Member{ID: n.id, Name: n.id, Boot: boot}, Records: n, Cluster: n, Daemon: n, Log: slog.New(slog.DiscardHandler)})
 }
 
 // run runs the job as jobs.Runner would.

@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Jobs creates and cancels jobs.
-type Jobs interface {
+// RestartJobs creates and cancels jobs.
+type RestartJobs interface {
 	Create(ctx context.Context, c fsm.JobMake) (model.Job, error)
 	Cancel(ctx context.Context, id, by string) (model.Job, error)
 }
@@ -20,7 +20,7 @@ func ignoresQuorum(j model.Job, cluster model.Cluster) bool {
 
 // Start creates the restart job if every member is able to restart. The job replaces an earlier one that
 // failed.
-func (r *Restarter) Start(ctx context.Context, jobs Jobs, by string, ignoreQuorum bool) (model.Job, error) {
+func (r *Restarter) Start(ctx context.Context, jobs RestartJobs, by string, ignoreQuorum bool) (model.Job, error) {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return model.Job{}, err
 	}
@@ -28,7 +28,7 @@ func (r *Restarter) Start(ctx context.Context, jobs Jobs, by string, ignoreQuoru
 	if err != nil {
 		return model.Job{}, err
 	}
-	if Active(last) {
+	if JobActive(last) {
 		return model.Job{}, model.Problemf(model.Conflict, "a rolling restart is in progress: follow it with `theseus jobs log %s --follow`, or stop it with `theseus jobs cancel %[1]s`", last.ID)
 	}
 	if err := r.check(ctx, ignoreQuorum); err != nil {
@@ -43,7 +43,7 @@ func (r *Restarter) Start(ctx context.Context, jobs Jobs, by string, ignoreQuoru
 	if err != nil {
 		return model.Job{}, err
 	}
-	c := fsm.JobMake{Action: Action, By: by, Reason: "asked for by " + by, IgnoreQuorum: ignoreQuorum && fsm.TypedState(p.Cluster)}
+	c := fsm.JobMake{Action: RestartAction, By: by, Reason: "asked for by " + by, IgnoreQuorum: ignoreQuorum && fsm.TypedState(p.Cluster)}
 	if ignoreQuorum {
 		c.Reason = legacy.WithoutQuorum + c.Reason
 	}

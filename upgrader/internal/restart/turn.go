@@ -16,13 +16,13 @@ import (
 // spareLimit is how long a member waits for the other voters to form a quorum without it.
 const spareLimit = 30 * time.Second
 
-// attempt identifies one pass of a job over the members.
-type attempt struct {
+// restartTry identifies one pass of a job over the members.
+type restartTry struct {
 	Job    string `json:"job"`
 	Number int    `json:"number"`
 }
 
-func attemptOf(j model.Job) attempt { return attempt{j.ID, j.Attempts} }
+func attemptOf(j model.Job) restartTry { return restartTry{j.ID, j.Attempts} }
 
 // turnAnswer tells the leader which process the member is running, and why it gave up its turn, if it did.
 type turnAnswer struct {
@@ -33,7 +33,7 @@ type turnAnswer struct {
 // answerTurn handles the leader's announcement of a turn. It only wakes the loop, which reads from the record
 // whether this process has the turn.
 func (r *Restarter) answerTurn(_ context.Context, raw json.RawMessage) (any, error) {
-	var a attempt
+	var a restartTry
 	if err := strictjson.Decode(raw, &a); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the restart turn request: %v", err)
 	}
@@ -74,7 +74,7 @@ func (r *Restarter) TakeTurn(ctx context.Context, _ ledger.Picture) (acted bool,
 // granted returns the job in which the local records give this process the turn, or nil.
 func (r *Restarter) granted() (*model.Job, error) {
 	j, err := r.Last()
-	if err != nil || !Active(j) {
+	if err != nil || !JobActive(j) {
 		return nil, err
 	}
 	if at := parseCheckpoint(j.Checkpoint); at.member != r.Self.ID || at.boot != r.Self.Boot {
@@ -84,7 +84,7 @@ func (r *Restarter) granted() (*model.Job, error) {
 }
 
 // reexec drains this member and re-executes its binary. It returns only if it fails.
-func (r *Restarter) reexec(ctx context.Context, a attempt) error {
+func (r *Restarter) reexec(ctx context.Context, a restartTry) error {
 	if err := r.checkCanRestart(ctx, a); err != nil {
 		return err
 	}
@@ -102,8 +102,8 @@ func (r *Restarter) reexec(ctx context.Context, a attempt) error {
 // checkCanRestart returns an error unless the quorum can spare this member, it still has the turn, and its
 // settings are valid. An upgrade that starts after the consistent read finds this member's loop busy, and
 // grants no turn until the member is back.
-func (r *Restarter) checkCanRestart(ctx context.Context, a attempt) error {
-	r.Daemon.Busy(spareLimit + 2*callLimit)
+func (r *Restarter) checkCanRestart(ctx context.Context, a restartTry) error {
+	r.Daemon.Busy(spareLimit + 2*restartCallLimit)
 	err := retry(ctx, spareLimit, func(ctx context.Context) error {
 		if rollout.CanSpareVoter(len(r.Cluster.Voters())) {
 			if err := r.Daemon.Spared(ctx); err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // byHand returns the command that installs the target's programs, from the files of its release.
-func (w *Watcher) byHand(l lag) string {
+func (w *RootWatcher) byHand(l lag) string {
 	hasDeb := disk.Exists(w.Root + "/var/lib/dpkg/info/theseus.list")
 	hasRPM := !hasDeb && disk.Exists(w.Root+"/usr/share/licenses/theseus")
 	version := strings.Replace(l.target, "-", "~", 1)

@@ -20,10 +20,10 @@ import (
 // at an unstage or the next run, which may come before the installation, or before root pins the key.
 const keptDir = "for-root"
 
-func (w *Watcher) kept(version string) string { return filepath.Join(w.DataDir, keptDir, version) }
+func (w *RootWatcher) kept(version string) string { return filepath.Join(w.DataDir, keptDir, version) }
 
 // Keep is the chore that copies and deletes those packages. It logs a failure, which must not hold up the main loop.
-func (w *Watcher) Keep(_ context.Context, p ledger.Picture) error {
+func (w *RootWatcher) Keep(_ context.Context, p ledger.Picture) error {
 	defer w.clusterVersion.Store(p.Cluster.Version)
 	if time.Now().Before(w.keepAfter) {
 		return nil
@@ -35,7 +35,7 @@ func (w *Watcher) Keep(_ context.Context, p ledger.Picture) error {
 	return nil
 }
 
-func (w *Watcher) keep(p ledger.Picture) error {
+func (w *RootWatcher) keep(p ledger.Picture) error {
 	files, err := os.ReadDir(filepath.Join(w.DataDir, keptDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -59,7 +59,7 @@ func (w *Watcher) keep(p ledger.Picture) error {
 	return nil
 }
 
-func (w *Watcher) copy(a model.Archive) error {
+func (w *RootWatcher) copy(a model.Archive) error {
 	pkg, err := w.Package(a.Digest)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil // the note says so

@@ -33,18 +33,18 @@ const (
 	lastRetry    = time.Hour
 )
 
-// Helper is the root helper.
-type Helper interface {
+// RootHelper is the root helper.
+type RootHelper interface {
 	UpgradeSelf(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error
 }
 
-// Config holds a Watcher's dependencies.
-type Config struct {
+// RootConfig holds a RootWatcher's dependencies.
+type RootConfig struct {
 	Self    model.Member
 	Records ledger.Records
 	DataDir string
 	Root    string // prefix of every host path
-	Helper  Helper
+	Helper  RootHelper
 	// Package opens the store's copy of a package.
 	Package func(digest string) (io.ReaderAt, error)
 	// Wake makes the main loop renew the member's report.
@@ -52,40 +52,40 @@ type Config struct {
 	Log  *slog.Logger
 }
 
-// Watcher watches one host.
-type Watcher struct {
-	Config
+// RootWatcher watches one host.
+type RootWatcher struct {
+	RootConfig
 	programs       programs
 	note           atomic.Value // a string
 	clusterVersion atomic.Value // a string, as of the last Keep
 	keepAfter      time.Time    // only the main loop uses it
-	last           attempt      // only Run uses it
+	last           rootTry      // only Run uses it
 }
 
-// attempt is the last call of the helper.
-type attempt struct {
+// rootTry is the last call of the helper.
+type rootTry struct {
 	subject string // the version and the pinned keys; a change allows the next call at once
 	err     error
 	delay   time.Duration
 	next    time.Time
 }
 
-// New returns a Watcher. Call Run, and Keep in the main loop.
-func New(c Config) *Watcher {
-	w := &Watcher{Config: c, programs: programs{root: c.Root, read: map[string]reading{}}}
+// NewRootWatcher returns a RootWatcher. Call Run, and Keep in the main loop.
+func NewRootWatcher(c RootConfig) *RootWatcher {
+	w := &RootWatcher{RootConfig: c, programs: programs{root: c.Root, read: map[string]reading{}}}
 	w.note.Store("")
 	return w
 }
 
 // Note returns model.Member.RootNote.
-func (w *Watcher) Note() string { return w.note.Load().(string) }
+func (w *RootWatcher) Note() string { return w.note.Load().(string) }
 
 // Run watches the host until ctx ends.
-func (w *Watcher) Run(ctx context.Context) error {
+func (w *RootWatcher) Run(ctx context.Context) error {
 	return jobs.Poll(ctx, pollInterval, w.Log, "compare the root helper with the cluster's version", w.check)
 }
 
-func (w *Watcher) check(ctx context.Context) error {
+func (w *RootWatcher) check(ctx context.Context) error {
 	// Only a completion raises the cluster's version. Keep has copied the package before it publishes that.
 	target, known := w.clusterVersion.Load().(string)
 	if !known {
@@ -116,7 +116,7 @@ func (w *Watcher) check(ctx context.Context) error {
 }
 
 // report sets the note, and adds the units that need a merge.
-func (w *Watcher) report(note string) {
+func (w *RootWatcher) report(note string) {
 	var notes []string
 	if note != "" {
 		notes = append(notes, note)
@@ -132,7 +132,7 @@ func (w *Watcher) report(note string) {
 }
 
 // obstacle returns why the helper is not called, with the remedy, or "".
-func (w *Watcher) obstacle(l lag) (string, error) {
+func (w *RootWatcher) obstacle(l lag) (string, error) {
 	switch {
 	case !l.wantsPackage():
 		return w.byHand(l), nil
@@ -152,10 +152,10 @@ func (w *Watcher) obstacle(l lag) (string, error) {
 	return "", nil
 }
 
-func (w *Watcher) callIfDue(ctx context.Context, l lag) {
+func (w *RootWatcher) callIfDue(ctx context.Context, l lag) {
 	subject := l.target + disk.FilesKey(w.Root+patch.HostKeysFile)
 	if w.last.subject != subject {
-		w.last = attempt{subject: subject}
+		w.last = rootTry{subject: subject}
 	}
 	if time.Now().Before(w.last.next) {
 		return
@@ -175,7 +175,7 @@ func (w *Watcher) callIfDue(ctx context.Context, l lag) {
 	w.last.next = time.Now().Add(w.last.delay)
 }
 
-func (w *Watcher) call(ctx context.Context, version string) error {
+func (w *RootWatcher) call(ctx context.Context, version string) error {
 	lists, err := fsm.Read(w.Records, (*fsm.View).KeyLists)
 	if err != nil {
 		return err
@@ -193,7 +193,7 @@ func (w *Watcher) call(ctx context.Context, version string) error {
 }
 
 // progress describes the result of the last call.
-func (w *Watcher) progress(l lag) string {
+func (w *RootWatcher) progress(l lag) string {
 	again := "; the member tries again within an hour; or " + w.byHand(l)
 	switch err := w.last.err; {
 	case errors.Is(err, rootcall.ErrNoSelfUpgrade):

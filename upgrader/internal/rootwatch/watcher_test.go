@@ -22,7 +22,7 @@ import (
 
 // fixture is a member of 1.6.0 whose upgrade has finished, on a host with a pinned key and root's programs of 1.5.0.
 type fixture struct {
-	*Watcher
+	*RootWatcher
 	t       *testing.T
 	picture ledger.Picture
 	calls   []string // the packages that the helper has received
@@ -42,7 +42,7 @@ func (f *fixture) UpgradeSelf(_ context.Context, pkg io.ReaderAt, size int64, _ 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
 	self := model.Member{ID: "n1", Version: "1.6.0", Image: "new", Platform: "linux/amd64"}
-	f.Watcher = New(Config{Self: self, Records: f, DataDir: t.TempDir(), Root: t.TempDir(), Helper: f, Wake: func() {},
+	f.RootWatcher = NewRootWatcher(RootConfig{Self: self, Records: f, DataDir: t.TempDir(), Root: t.TempDir(), Helper: f, Wake: func() {},
 		Package: func(string) (io.ReaderAt, error) { return strings.NewReader("zip"), nil }, Log: slog.New(slog.DiscardHandler)})
 	f.picture = ledger.Picture{Cluster: model.Cluster{Version: "1.6.0"}, Members: map[string]model.Member{"n1": self},
 		Upgrade: &model.Upgrade{Phase: model.PhaseFinished,
@@ -64,8 +64,8 @@ func (f *fixture) put(path, text string) {
 }
 
 func (f *fixture) install(version string) {
-	f.put(selfupgrade.HelperLink, buildstamp.Text("theseusd", version))
-	f.put("/usr/bin/theseus", buildstamp.Text("theseus", version))
+	f.put(selfupgrade.HelperLink, buildstamp.StampText("theseusd", version))
+	f.put("/usr/bin/theseus", buildstamp.StampText("theseus", version))
 }
 
 // expect makes a pass, and checks the number of calls so far, and a part of the note. "" stands for no note.
@@ -105,7 +105,7 @@ func TestWatcher_Obstacles(t *testing.T) {
 		},
 		"1.6.0: run `sudo install theseus /usr/local/bin/theseus`": func(f *fixture) {
 			f.install("1.6.0")
-			f.put("/usr/local/bin/theseus", buildstamp.Text("theseus", "1.5.0"))
+			f.put("/usr/local/bin/theseus", buildstamp.StampText("theseus", "1.5.0"))
 		},
 		"merge /etc/systemd/system/theseusd.service.theseus-new": func(f *fixture) {
 			f.install("1.7.0")

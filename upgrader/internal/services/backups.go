@@ -18,7 +18,7 @@ func (a *Agent) answerBackups(_ context.Context, service string) ([]model.Stored
 	if !records.ValidName.MatchString(service) {
 		return nil, model.Problemf(model.Malformed, "%.64q is not the name of a service", service)
 	}
-	return backups.List(records.Service{Root: a.ServiceRoot, Name: service})
+	return backups.ListBackups(records.Service{Root: a.ServiceRoot, Name: service})
 }
 
 // askBackups asks all hosts of a service at once. The answers are keyed by member ID.

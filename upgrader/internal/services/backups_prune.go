@@ -124,7 +124,7 @@ func (pr *Pruner) pruneAll(ctx context.Context) error {
 
 func (pr *Pruner) prune(ctx context.Context, p ledger.Picture, service string) error {
 	use := useOf(p, pr.Self.ID, service)
-	own, err := backups.List(records.Service{Root: pr.ServiceRoot, Name: service})
+	own, err := backups.ListBackups(records.Service{Root: pr.ServiceRoot, Name: service})
 	if err != nil || use.busy || len(own) == 0 {
 		return err
 	}
@@ -158,8 +158,8 @@ func (pr *Pruner) prune(ctx context.Context, p ledger.Picture, service string) e
 
 // clustersOf sorts the hosts' answers by cluster. It leaves out a host whose cluster command has never answered.
 func clustersOf(members map[string]model.Member, service string,
-	answers map[string]model.HostBackups) map[string]backups.Cluster {
-	all := map[string]backups.Cluster{}
+	answers map[string]model.HostBackups) map[string]backups.ClusterBackups {
+	all := map[string]backups.ClusterBackups{}
 	for id, answer := range answers {
 		in := members[id].Instance(service)
 		if in.Cluster == "" && in.ClusterFrom == model.ClusterFromCommand {

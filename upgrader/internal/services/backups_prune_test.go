@@ -21,7 +21,7 @@ func TestClustersOf(t *testing.T) {
 		"n2": {BackupsUnknown: "connection refused"},
 		"n3": {Backups: []model.StoredBackup{{Path: "of an unknown cluster"}}},
 	})
-	want := map[string]backups.Cluster{
+	want := map[string]backups.ClusterBackups{
 		"staging":    {Backups: []model.StoredBackup{own}, Versions: []string{"1.0"}},
 		"production": {Backups: []model.StoredBackup{moved}, Versions: []string{"1.0"}, Unsettled: true},
 	}

@@ -60,10 +60,10 @@ func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 
 // Try returns the obstacles to an upgrade on this host. It unpacks the package, looks for local changes to
 // the adopted files (drift), inspects each service, and runs its check and rank commands.
-func (a *Agent) Try(ctx context.Context, up *model.Upgrade) trial.Result {
+func (a *Agent) Try(ctx context.Context, up *model.Upgrade) trial.TrialResult {
 	began := time.Now()
 	_, findings := a.tryAll(ctx, up)
-	return trial.Result{Findings: findings, Took: time.Since(began)}
+	return trial.TrialResult{Findings: findings, Took: time.Since(began)}
 }
 
 func (a *Agent) tryAll(ctx context.Context, up *model.Upgrade) (ranks map[string]int, findings []string) {
@@ -197,7 +197,7 @@ func (a *Agent) verify(ctx context.Context, t *executor.Task) error {
 		if err != nil {
 			return err
 		}
-		if err := r.Check(pass.Target(up, row)); err != nil {
+		if err := r.Check(pass.TargetImage(up, row)); err != nil {
 			return fmt.Errorf("%s on %s: %v", row.Service, a.Self.Name, err)
 		}
 	}

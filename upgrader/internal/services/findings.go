@@ -51,7 +51,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	all.Go(func() { planOutage() })
 	for i, b := range up.Archive.Services {
 		all.Go(func() {
-			q := monitor.Question{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: pass.Has(&up, b.Name, manifest.SafeToStop),
+			q := monitor.ProbeQuestion{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: pass.HasCommand(&up, b.Name, manifest.SafeToStop),
 				Within: monitor.CommandLimit}
 			now := a.monitor.Ask(ctx, members, q)
 			dropOnlyRolling(now, planOutage(), b.Name)
@@ -75,7 +75,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 }
 
 // dropOnlyRolling drops the findings about units that a planned outage stops anyway. planned may be nil.
-func dropOnlyRolling(now monitor.Answers, planned *model.Outage, service string) {
+func dropOnlyRolling(now monitor.ProbeAnswers, planned *model.Outage, service string) {
 	for id, answer := range now.ByMember {
 		if in := planned.Instance(id, service); in == nil || in.Spared {
 			continue
@@ -87,14 +87,14 @@ func dropOnlyRolling(now monitor.Answers, planned *model.Outage, service string)
 	}
 }
 
-func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now monitor.Answers, o model.Options) (found []model.Finding) {
+func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now monitor.ProbeAnswers, o model.Options) (found []model.Finding) {
 	add := func(name string, severity model.Severity, what, remedy string) {
 		found = append(found, model.Finding{Name: name, Severity: severity, Member: m.Name, What: what, Remedy: remedy})
 	}
 	answer, answered := now.ByMember[m.ID]
 	switch {
 	case !rollout.Included(row):
-		if !pass.Has(up, row.Service, manifest.SafeToStop) {
+		if !pass.HasCommand(up, row.Service, manifest.SafeToStop) {
 			add(preflight.Quorum, model.Soft,
 				"it is left out, so "+row.Service+" may be down there while another host restarts, and the manifest has no safe-to-stop",
 				"include it, or accept that with --ignore quorum")
@@ -147,7 +147,7 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 	defer cancel()
 	for _, b := range p.Upgrade.Archive.Services {
 		hosts := map[string][]string{} // by line
-		for id, answer := range a.monitor.Ask(ctx, p.Members, monitor.Question{Service: b.Name, Inspect: true}).ByMember {
+		for id, answer := range a.monitor.Ask(ctx, p.Members, monitor.ProbeQuestion{Service: b.Name, Inspect: true}).ByMember {
 			if len(answer.Companions) > 0 {
 				line := companionText(b.Name, answer.Companions)
 				hosts[line] = append(hosts[line], id)
@@ -164,7 +164,7 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 // leaderless detects that no instance leads, although the manifest has a leader command. This suggests that
 // the command is wrong, in which case the real leader would be stopped without a hand-over.
 func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member,
-	now monitor.Answers) []model.Finding {
+	now monitor.ProbeAnswers) []model.Finding {
 	for id := range now.ByMember {
 		for _, in := range monitor.PeersOf(members, id, b.Name) {
 			if in.Leader && in.Service != b.Name {
@@ -187,35 +187,35 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 	}
 	f := model.Finding{Name: pass.FindingLeader, Severity: model.Advice, What: "no instance of " + b.Name + " that takes part is its leader",
 		Remedy: "check that the leader command exits 0 on the leader"}
-	handsOver := pass.Has(up, b.Name, manifest.HandOver) && len(now.ByMember) > 1
+	handsOver := pass.HasCommand(up, b.Name, manifest.HandOver) && len(now.ByMember) > 1
 	if handsOver && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return !rollout.Included(p) }) {
 		f.Severity = model.Soft
 	}
 	return []model.Finding{f}
 }
 
-func leaderFindings(up *model.Upgrade, service string, g lease.Group, members map[string]model.Member,
-	now monitor.Answers) []model.Finding {
+func leaderFindings(up *model.Upgrade, name string, g lease.Group, members map[string]model.Member,
+	now monitor.ProbeAnswers) []model.Finding {
 	var leaders []string
 	for _, id := range now.Leaders {
-		if g.Owns(id, service) || members[id].Instance(service).Cluster == "" {
+		if g.Owns(id, name) || members[id].Instance(name).Cluster == "" {
 			leaders = append(leaders, members[id].Name)
 		}
 	}
 	natural.Sort(leaders)
 	switch {
 	case len(leaders) > 1:
-		what := fmt.Sprintf("%s has more than one leader: %s", service, strings.Join(leaders, ", "))
+		what := fmt.Sprintf("%s has more than one leader: %s", name, strings.Join(leaders, ", "))
 		return []model.Finding{preflight.Hard(pass.FindingLeader, what, rollout.RivalsRemedy)}
-	case len(leaders) == 1 && !pass.Has(up, service, manifest.HandOver):
-		return []model.Finding{{Name: pass.FindingLeader, Severity: model.Advice, What: service + " leads on " + leaders[0] +
+	case len(leaders) == 1 && !pass.HasCommand(up, name, manifest.HandOver):
+		return []model.Finding{{Name: pass.FindingLeader, Severity: model.Advice, What: name + " leads on " + leaders[0] +
 			", which goes last and has no hand-over command: its clients lose their connections, and any failover is up to the service"}}
 	}
 	return nil
 }
 
 func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member,
-	now monitor.Answers) (found []model.Finding) {
+	now monitor.ProbeAnswers) (found []model.Finding) {
 	for _, g := range lease.Clusters(members) {
 		if g.Has(b.Name) {
 			found = append(found, leaderFindings(up, b.Name, g, members, now)...)
@@ -223,7 +223,7 @@ func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
 		f := model.Finding{Name: preflight.Rollback, Severity: model.Advice, What: text + pass.SoakText(up)}
-		if !pass.Has(up, b.Name, manifest.Backup) {
+		if !pass.HasCommand(up, b.Name, manifest.Backup) {
 			f.Remedy = "the manifest has no backup command, so take a backup before you start"
 		}
 		found = append(found, f)
@@ -241,8 +241,8 @@ func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (r
 	defer cancel()
 	for _, in := range m.Services {
 		peers := monitor.PeersOf(p.Members, m.ID, in.Service)
-		now := a.monitor.AskEach(ctx, peers, func(id string) monitor.Question {
-			return monitor.Question{Service: peers[id].Service, Spare: id == m.ID, Within: monitor.CommandLimit}
+		now := a.monitor.AskEach(ctx, peers, func(id string) monitor.ProbeQuestion {
+			return monitor.ProbeQuestion{Service: peers[id].Service, Spare: id == m.ID, Within: monitor.CommandLimit}
 		})
 		own, answered := now.ByMember[m.ID]
 		if answered && slices.Contains(in.Commands, string(manifest.SafeToStop)) {

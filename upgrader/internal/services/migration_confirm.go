@@ -62,7 +62,7 @@ func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
 		return finalError{"its result is not confirmed: " + err.Error()}
 	}
 	w.ended, w.able = time.Time{}, time.Now()
-	note := "no check contradicts the result for " + dataplan.Place(s.Service, target.Cluster)
+	note := "no check contradicts the result for " + dataplan.DataPlace(s.Service, target.Cluster)
 	c := fsm.AttemptConfirm{Job: j.ID, Epoch: j.Epoch, Cluster: target.Cluster, Note: note}
 	return ledger.IgnoreConflict(w.Ledger().Propose(ctx, fsm.OpAttemptConfirm, c))
 }

@@ -17,7 +17,7 @@ func migrationFindings(p ledger.Picture, up *model.Upgrade) (found []model.Findi
 	if !kind.Of(up).HasPackage {
 		return nil
 	}
-	for _, o := range dataplan.Dropped(up, p.Members, p.ServiceData.Owed) {
+	for _, o := range dataplan.DroppedMigrations(up, p.Members, p.ServiceData.Owed) {
 		found = append(found, model.Finding{Name: preflight.Migrations, Severity: model.Soft,
 			What:   report.OwedText(o) + ", and this package does not declare it",
 			Remedy: "finish it first with `theseus jobs run " + o.Name + "`, or stage a package that has this migration"})
@@ -42,7 +42,7 @@ func placementFindings(p ledger.Picture, up *model.Upgrade, m model.Migration) (
 		return append(found, preflight.Hard(preflight.Migrations, what, "run `theseus service adopt` on its hosts"))
 	}
 	for _, c := range clusters {
-		data := dataplan.Place(m.Service, c.Cluster)
+		data := dataplan.DataPlace(m.Service, c.Cluster)
 		var outside []string
 		for _, id := range c.Behind {
 			if !up.Options.Selects(id) {

@@ -155,7 +155,7 @@ func (m *Migrator) needsBackup(a model.Attempt) (bool, error) {
 }
 
 func (m *Migrator) endText(a model.Attempt, s host.AttemptState) string {
-	data := dataplan.Place(a.Service, a.Cluster)
+	data := dataplan.DataPlace(a.Service, a.Cluster)
 	switch {
 	case s.Failure != nil:
 		return fmt.Sprintf("failed on %s: %s", m.Self.Name, s.Failure.Reason)

@@ -153,9 +153,9 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 		return finalError{"it has not begun, because " + err.Error()}
 	}
 	if err == nil {
-		note := fmt.Sprintf("an attempt begins on %s, for %s", host.Name, dataplan.Place(s.Service, cluster))
+		note := fmt.Sprintf("an attempt begins on %s, for %s", host.Name, dataplan.DataPlace(s.Service, cluster))
 		if j.Migration.Undo {
-			note = fmt.Sprintf("the undo begins on %s, for %s", host.Name, dataplan.Place(s.Service, cluster))
+			note = fmt.Sprintf("the undo begins on %s, for %s", host.Name, dataplan.DataPlace(s.Service, cluster))
 		}
 		err = w.Ledger().Propose(ctx, fsm.OpAttemptBegin,
 			fsm.AttemptBegin{Job: j.ID, Epoch: j.Epoch, Cluster: cluster, Member: host.ID, Note: note})
@@ -185,7 +185,7 @@ func (w *jobWatch) checkStopped(ctx context.Context, p ledger.Picture, j model.J
 func (w *jobWatch) choose(ctx context.Context, p ledger.Picture, j model.Job) (model.Member, error) {
 	s := j.OfService()
 	target := s.Clusters[0]
-	data := dataplan.Place(s.Service, target.Cluster)
+	data := dataplan.DataPlace(s.Service, target.Cluster)
 	beforeSwitch := j.Migration.Phase == model.Expand || s.Stage != ""
 	if late := dataplan.Lagging(*s, target.Cluster, p.Members); len(late) > 0 && !beforeSwitch {
 		return model.Member{}, fmt.Errorf("it has not begun, because %s is not at %s on %s",

@@ -181,7 +181,7 @@ func (w *outageWork) takeStep(ctx context.Context, p *outagePart, image string, 
 }
 
 func (w *outageWork) prepare(ctx context.Context, p *outagePart) error {
-	if !pass.Has(&w.run, p.Service, manifest.Prepare) {
+	if !pass.HasCommand(&w.run, p.Service, manifest.Prepare) {
 		return nil
 	}
 	return w.Monitor.UnlessUnhealthy(ctx, p.Service, w.AwaitPrepared(ctx, p.Service, p.Target))

@@ -48,7 +48,7 @@ func (a *Agent) unmet(ctx context.Context, members map[string]model.Member, up *
 	found := companionFindings(rules.Companions, members, o, recorded)
 	for _, b := range up.Archive.Services {
 		q := needsQuestion{Service: b.Name, Memory: rules.Memory, Disk: rules.Disk}
-		makesBackup := pass.Has(up, b.Name, manifest.Backup) && o.Backup != model.BackupNone
+		makesBackup := pass.HasCommand(up, b.Name, manifest.Backup) && o.Backup != model.BackupNone
 		asksBackup := rules.Backup > 0 && !makesBackup
 		if asksBackup {
 			q.Backups = succeededBackups(append(history, *up), b.Name)

@@ -42,7 +42,7 @@ func measure(s records.Service, q needsQuestion) (answer needsAnswer) {
 	if q.Disk > 0 {
 		answer.Findings = append(answer.Findings, here.Room(uint64(q.Disk))...)
 	}
-	last, err := backups.Newest(s, q.Backups)
+	last, err := backups.NewestBackup(s, q.Backups)
 	if err != nil {
 		answer.Findings = append(answer.Findings, model.Finding{Name: preflight.Backup, Severity: model.Advice,
 			What:   fmt.Sprintf("the backups of %s cannot be listed: %v", s.Name, err),

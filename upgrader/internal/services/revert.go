@@ -189,7 +189,7 @@ func (t *turn) pastPoint(ctx context.Context) (bool, error) {
 	if in := t.Upgrade.Outage.Instance(t.Self.ID, t.Build.Name); in != nil && t.Upgrade.Outage.Converted() {
 		return in.Origin == t.Row.Image, nil // the old version must not start on converted data
 	}
-	if pass.Rule(t.Upgrade, t.Build.Name) != model.RollbackUntilLeader {
+	if pass.RollbackRule(t.Upgrade, t.Build.Name) != model.RollbackUntilLeader {
 		return false, nil
 	}
 	why := t.ledEarly(t.surveyHosts(ctx))
@@ -200,7 +200,7 @@ func (t *turn) pastPoint(ctx context.Context) (bool, error) {
 }
 
 // ledEarly calls rollout.LedEarly with a fresh survey in place of the members' reports.
-func (t *turn) ledEarly(now monitor.Answers) string {
+func (t *turn) ledEarly(now monitor.ProbeAnswers) string {
 	members := maps.Clone(t.Members)
 	for id, answer := range now.ByMember {
 		m := members[id]

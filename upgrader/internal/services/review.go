@@ -36,7 +36,7 @@ func (d suspect) String() string {
 // suspects probes the instances that must be healthy now, and returns those that are not.
 func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []suspect) {
 	for _, b := range up.Archive.Services {
-		q := monitor.Question{Service: b.Name, Log: true, Within: within, Clients: monitor.AfterTurn(up.ID), OwnTest: true}
+		q := monitor.ProbeQuestion{Service: b.Name, Log: true, Within: within, Clients: monitor.AfterTurn(up.ID), OwnTest: true}
 		now := a.monitor.Ask(ctx, members, q)
 		for _, row := range up.Members {
 			if row.Service != b.Name || !rollout.Watched(up, row) || members[row.ID].Instance(b.Name) == nil {
@@ -53,7 +53,7 @@ func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[str
 			case answer.LostOwnTest != "":
 				d.why = answer.LostOwnTest
 			case rollout.Finished(row):
-				err := answer.Check(pass.Target(up, row))
+				err := answer.Check(pass.TargetImage(up, row))
 				if err == nil {
 					continue
 				}

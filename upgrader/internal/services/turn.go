@@ -32,7 +32,7 @@ func (a *Agent) newTurn(task *executor.Task) *turn {
 	up := task.Upgrade
 	t := &turn{agent: a, Single: executor.Single{Build: *up.Archive.Build(up.Pass)}}
 	t.Turn = executor.NewTurn(task.OutageOf(&t.Single), t)
-	t.Image = pass.Target(up, t.Row)
+	t.Image = pass.TargetImage(up, t.Row)
 	t.target = t.Image
 	if up.Turn.Back {
 		t.target = t.Row.Image
@@ -264,7 +264,7 @@ func (a *Agent) noteResumed(service string, j *journal.Service) {
 	}
 }
 
-func (t *turn) surveyHosts(ctx context.Context) monitor.Answers {
+func (t *turn) surveyHosts(ctx context.Context) monitor.ProbeAnswers {
 	peers := t.ClusterOf(t.Build.Name)
 	asked := maps.Clone(peers)
 	if !t.Upgrade.Options.Beside() {

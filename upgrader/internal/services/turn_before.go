@@ -145,14 +145,14 @@ func (t *turn) BeforeHandOver(ctx context.Context, out executor.Scope) (executor
 	if !t.handsOver() {
 		out = executor.Scope{}
 	}
-	if pass.Rule(t.Upgrade, t.Build.Name) != model.RollbackUntilLeader {
+	if pass.RollbackRule(t.Upgrade, t.Build.Name) != model.RollbackUntilLeader {
 		return out, nil
 	}
 	return out, t.passPoint(ctx, rollout.Crossing(t.Upgrade, t.leads()))
 }
 
 func (t *turn) AfterHandOver(ctx context.Context) error {
-	if pass.Rule(t.Upgrade, t.Build.Name) == model.RollbackUntilLeader {
+	if pass.RollbackRule(t.Upgrade, t.Build.Name) == model.RollbackUntilLeader {
 		return nil
 	}
 	return t.passPoint(ctx, rollout.Crossing(t.Upgrade, t.leads()))

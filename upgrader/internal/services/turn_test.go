@@ -30,7 +30,7 @@ func setUp(r *Rig) {
 		return err
 	}
 	a := New(r.Config, mon, func(context.Context, string) error { return nil })
-	e := executor.New(r.Config, mon, map[string]executor.Kind{kind.Of(r.Up).ID: a})
+	e := executor.NewExecutor(r.Config, mon, map[string]executor.Kind{kind.Of(r.Up).ID: a})
 	t := a.newTurn(e.NewTask(r.Picture()))
 	r.Part = fixture{t, e}
 	r.Build, r.Options, r.Outcome = &t.Build, &t.Options, &t.Outcome

@@ -24,7 +24,7 @@ func (a *Agent) answerPresent(ctx context.Context, at host.Place) (string, error
 
 // unadopted finds the members whose hosts run a service without having adopted it. now holds the responses of
 // the hosts that have adopted it.
-func (a *Agent) unadopted(ctx context.Context, service string, members map[string]model.Member, now monitor.Answers) []model.Finding {
+func (a *Agent) unadopted(ctx context.Context, name string, members map[string]model.Member, now monitor.ProbeAnswers) []model.Finding {
 	if len(now.ByMember) == 0 {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (a *Agent) unadopted(ctx context.Context, service string, members map[strin
 		verb, done = "register", "registered"
 	}
 	others := maps.Clone(members)
-	maps.DeleteFunc(others, func(_ string, m model.Member) bool { return m.Instance(service) != nil })
+	maps.DeleteFunc(others, func(_ string, m model.Member) bool { return m.Instance(name) != nil })
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
 	found := local.AskAll(others, func(id string) (model.Finding, bool) {
@@ -42,10 +42,10 @@ func (a *Agent) unadopted(ctx context.Context, service string, members map[strin
 		var how string
 		err := a.Cluster.Call(ctx, m.ID, pathPresent, at, &how)
 		f := model.Finding{Name: pass.FindingUnadopted, Severity: model.Soft, Member: m.Name, Remedy: "run `theseus service " + verb + "` there",
-			What: fmt.Sprintf("its host %s and has not %s %s, so that instance is neither upgraded nor watched", how, done, service)}
+			What: fmt.Sprintf("its host %s and has not %s %s, so that instance is neither upgraded nor watched", how, done, name)}
 		if err != nil {
 			f.Severity, f.Remedy = model.Advice, ""
-			f.What = fmt.Sprintf("it has not %s %s, and cannot determine whether its host runs it (%v)", done, service, peer.Silence(err))
+			f.What = fmt.Sprintf("it has not %s %s, and cannot determine whether its host runs it (%v)", done, name, peer.Silence(err))
 		}
 		return f, how != "" || err != nil
 	})

@@ -148,10 +148,10 @@ func checkedHosts(p *process) *hosts.Service {
 	s := hostControls(p)
 	s.Agents = p.agent.Hosts()
 	s.Prometheus = p.askPrometheus
-	s.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.Reach) { return none }
+	s.PrometheusReach = func(context.Context, model.AlertServer, string) (none promquery.QueryReach) { return none }
 	s.PrometheusBacking = func(context.Context, model.AlertServer, string) (none promquery.Backing, _ error) { return none, nil }
 	s.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return time.Hour, true }
-	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
+	s.Checker = &readiness.Checker{ReadinessConfig: readiness.ReadinessConfig{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
 	return s
 }
 

@@ -48,7 +48,7 @@ func drawHostScenario(rng *rand.Rand, first kind) scenario {
 }
 
 func drawHostRun(rng *rand.Rand, k kind, size int) run {
-	r := run{kind: k, victim: rng.IntN(size), options: start.Body{Deadline: new("25s"), Probation: new("2s")}}
+	r := run{kind: k, victim: rng.IntN(size), options: start.StartBody{Deadline: new("25s"), Probation: new("2s")}}
 	r.stop, r.updates = oneIn(rng, 2), make([][]string, size)
 	switch k {
 	case hostPatch:

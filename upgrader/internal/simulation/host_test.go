@@ -21,8 +21,8 @@ func (fakeHost) Log(context.Context, string) (log model.LogExcerpt, err error) {
 func (fakeHost) Present(context.Context, host.Place) string                    { return "" }
 func (fakeHost) Prune(context.Context, string, []string) error                 { return nil }
 
-func (fakeHost) TryClients(context.Context, string, clientcheck.Selection) (clientcheck.Report, error) {
-	return clientcheck.Report{}, nil
+func (fakeHost) TryClients(context.Context, string, clientcheck.CheckSelection) (clientcheck.CheckReport, error) {
+	return clientcheck.CheckReport{}, nil
 }
 
 func (fakeHost) Inspect(context.Context, string, string) (host.Inspection, error) {

@@ -54,7 +54,7 @@ func (m *machine) undoMoment() moment {
 	return whileUndoing
 }
 
-func (w *world) wayBackOf(m *member, p patch) *host.WayBack {
+func (w *world) wayBackOf(m *member, p simulationPatch) *host.WayBack {
 	if !w.keeps {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (w *world) wayBackOf(m *member, p patch) *host.WayBack {
 	return back
 }
 
-func (m *machine) keep(p patch) {
+func (m *machine) keep(p simulationPatch) {
 	if !p.undo {
 		m.back = wayBack{p.run, slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return name == kernel }), time.Now()}
 	}

@@ -25,9 +25,9 @@ type attempt struct {
 // runJobs takes a job or ends a migration, and cancels an attempt that has lost its job.
 func (p *process) runJobs() {
 	all, _ := p.Jobs()
-	i := slices.IndexFunc(all, func(j model.Job) bool { return restart.Active(&j) })
+	i := slices.IndexFunc(all, func(j model.Job) bool { return restart.JobActive(&j) })
 	for k, j := range all { // the real runner lets no service's migration wait for an earlier job
-		if j.OfService() != nil && restart.Active(&j) && j.Number > all[i].Number {
+		if j.OfService() != nil && restart.JobActive(&j) && j.Number > all[i].Number {
 			i = k
 		}
 	}

@@ -42,9 +42,9 @@ type machine struct {
 	offered     map[string]string // likewise
 	superseded  bool              // the archive has a still later version of the first one
 	needsReboot bool
-	broken      bool             // a patch has broken its services
-	patch       patch            // the last that was frozen or installed
-	frozen      map[string]patch // the others, by run
+	broken      bool                       // a patch has broken its services
+	patch       simulationPatch            // the last that was frozen or installed
+	frozen      map[string]simulationPatch // the others, by run
 	back        wayBack
 	note        []byte
 
@@ -53,8 +53,8 @@ type machine struct {
 
 func (m *machine) boot() model.Boot { return model.Boot{ID: fmt.Sprint("boot", m.bootID)} }
 
-// patch is the list of packages that a run has chosen to install.
-type patch struct {
+// simulationPatch is the list of packages that a run has chosen to install.
+type simulationPatch struct {
 	run      string
 	packages []string
 	from, to map[string]string // machine.installed and machine.offered when it was frozen
@@ -65,7 +65,7 @@ type patch struct {
 }
 
 // patchOf returns a run's patch, without the packages that another run has installed meanwhile.
-func (m *machine) patchOf(run string) patch {
+func (m *machine) patchOf(run string) simulationPatch {
 	if m.patch.run == run {
 		return m.patch
 	}
@@ -78,12 +78,12 @@ func (m *machine) patchOf(run string) patch {
 }
 
 // use makes p the current patch.
-func (m *machine) use(p patch) {
+func (m *machine) use(p simulationPatch) {
 	m.frozen[m.patch.run] = m.patch
 	m.patch = p
 }
 
-func (p patch) toInstall() []string {
+func (p simulationPatch) toInstall() []string {
 	if p.done {
 		return nil
 	}
@@ -104,11 +104,11 @@ func mustRestart(packages []string, in *instance) bool {
 	return slices.ContainsFunc(in.host.instances[:in.service+1], func(o *instance) bool { return o.replaced || affects(packages, o) })
 }
 
-func (m *machine) newPatch(run string) patch {
-	return patch{run: run, packages: slices.Clone(m.pending), from: maps.Clone(m.installed), to: maps.Clone(m.offered)}
+func (m *machine) newPatch(run string) simulationPatch {
+	return simulationPatch{run: run, packages: slices.Clone(m.pending), from: maps.Clone(m.installed), to: maps.Clone(m.offered)}
 }
 
-func (p patch) changes() (all []model.PackageChange) {
+func (p simulationPatch) changes() (all []model.PackageChange) {
 	for _, name := range p.packages {
 		all = append(all, model.PackageChange{Name: name, From: cmp.Or(p.from[name], "1"), To: cmp.Or(p.to[name], "2")})
 	}

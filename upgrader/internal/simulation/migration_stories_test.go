@@ -19,7 +19,7 @@ var servingPhases = []model.MigrationPhase{model.Expand, model.Migrate, model.Co
 // playMigrations plays a story on hosts whose instances are in these clusters. The package has a migration for
 // each phase.
 func playMigrations(t *testing.T, seed int, clusters []string, story func(*operator)) {
-	r := run{kind: serviceUpgrade, options: start.Body{Deadline: new("25s"), Probation: new("1s"), Soak: new("0s")}}
+	r := run{kind: serviceUpgrade, options: start.StartBody{Deadline: new("25s"), Probation: new("1s"), Soak: new("0s")}}
 	for _, phase := range servingPhases {
 		r.migrations = append(r.migrations, model.Migration{Name: string(phase), Phase: phase, Service: "web"})
 	}

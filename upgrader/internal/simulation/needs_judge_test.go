@@ -66,7 +66,7 @@ func (j *needsJudge) check() error {
 	if err := j.queueMessages(); err != nil {
 		return err
 	}
-	reader := status.New(status.Config{Records: j, Cluster: j, Comparer: j, Calls: j.calls,
+	reader := status.NewStatus(status.StatusConfig{Records: j, Cluster: j, Comparer: j, Calls: j.calls,
 		Actions: func(ledger.Picture) []runview.Action { return nil }})
 	needed, err := j.checkRecorded(reader)
 	if err != nil {
@@ -90,7 +90,7 @@ func (j *needsJudge) queueMessages() error {
 }
 
 // checkRecorded compares the places for the runs on record, and reports whether one of them needs a person.
-func (j *needsJudge) checkRecorded(reader *status.Reader) (needed bool, err error) {
+func (j *needsJudge) checkRecorded(reader *status.Status) (needed bool, err error) {
 	figures, err := reader.Figures()
 	if err != nil {
 		return false, err
@@ -118,7 +118,7 @@ func (j *needsJudge) checkRecorded(reader *status.Reader) (needed bool, err erro
 }
 
 // checkPast compares the places for the newest try in the history, which has no metric.
-func (j *needsJudge) checkPast(reader *status.Reader) error {
+func (j *needsJudge) checkPast(reader *status.Status) error {
 	history, err := j.w.records.View().History()
 	if err != nil || len(history) == 0 || j.w.ByID(history[0].ID) != nil {
 		return err
@@ -137,7 +137,7 @@ func (j *needsJudge) checkPast(reader *status.Reader) error {
 }
 
 // ask returns the answers of a run's profile and of its message.
-func (j *needsJudge) ask(reader *status.Reader, up *model.Upgrade) (answers, error) {
+func (j *needsJudge) ask(reader *status.Status, up *model.Upgrade) (answers, error) {
 	profile, err := reader.ProfileOf(up.RunID())
 	if err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func (j *needsJudge) compare(up *model.Upgrade, said answers) error {
 }
 
 // checkLeftDown runs if no run on record needs a person.
-func (j *needsJudge) checkLeftDown(reader *status.Reader) error {
+func (j *needsJudge) checkLeftDown(reader *status.Status) error {
 	atWork := func(up *model.Upgrade) bool { return up.Status() == "working" } // it may be the repair
 	if len(j.w.leftDown) == 0 || slices.ContainsFunc(j.w.Runs(), atWork) || len(j.w.Maintenances()) > 0 {
 		return nil

@@ -85,7 +85,7 @@ func (o *operator) stage(k kind) bool {
 		up.Archive = model.Archive{Digest: id, Version: builds[0].Version, Service: builds[0].Name, Services: builds,
 			Migrations: o.current.migrations}
 		up.Members = rollout.ServiceRows(up.Archive, o.Members, nil, nil, now)
-		up.From = pass.Lowest(up.Members)
+		up.From = pass.LowestVersion(up.Members)
 		o.flaws[builds[len(builds)-1].Image] = o.current.flaw
 	}
 	if o.apply(admin, fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: id, Archive: up.Archive}})) != nil {
@@ -147,7 +147,7 @@ func (o *operator) complete(atPoint bool) {
 		var body struct {
 			Without []string `json:"without"`
 		}
-		shown, unwell := pass.Shown(picture.Upgrade), p.agent.Services.Unwell(p.ctx, picture)
+		shown, unwell := pass.ShownPass(picture.Upgrade), p.agent.Services.Unwell(p.ctx, picture)
 		for id, m := range picture.Members {
 			if !atPoint && (report.Lags(shown, m) || unwell[id] != "") {
 				body.Without = append(body.Without, id)
@@ -231,7 +231,7 @@ type checker struct{ *process }
 
 func (checker) Ready(context.Context, ledger.Picture) error { return nil }
 
-func (c checker) Obstacles(_ context.Context, p ledger.Picture, r start.Request, _ readiness.Extent) (model.Options, []model.Finding, error) {
-	options, found := start.Against(p, c.Voters(), r)
+func (c checker) Obstacles(_ context.Context, p ledger.Picture, r start.StartRequest, _ readiness.Extent) (model.Options, []model.Finding, error) {
+	options, found := start.CheckAgainstRecords(p, c.Voters(), r)
 	return options, found, nil
 }

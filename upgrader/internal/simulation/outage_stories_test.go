@@ -20,7 +20,7 @@ var outageSeeds = flag.Int("outages", 40, "the number of seeds of TestOutage_Swe
 
 // playOutage plays a story on three hosts, with a package that has one offline migration.
 func playOutage(t *testing.T, seed int, story func(*operator)) {
-	r := run{kind: serviceUpgrade, options: start.Body{Deadline: new("25s"), Probation: new("1s"), Soak: new("15s")}}
+	r := run{kind: serviceUpgrade, options: start.StartBody{Deadline: new("25s"), Probation: new("1s"), Soak: new("15s")}}
 	r.migrations = []model.Migration{{Name: "rename", Phase: model.Offline, Service: "web", Undo: true, UndoReadsBackup: true}}
 	web := model.ServiceBuild{Name: "web", Timeout: 5 * time.Second, Commands: []string{"backup", "drain", "undrain"}}
 	s := scenario{voters: 3, services: []model.ServiceBuild{web}, line: "9.0.", runs: []run{r}}
@@ -305,7 +305,7 @@ func TestOutage_NothingDue(t *testing.T) {
 func TestOutage_NotAnnounced(t *testing.T) {
 	playOutage(t, 1, func(o *operator) {
 		o.stage(serviceUpgrade)
-		options := start.Defaults()
+		options := start.DefaultOptions()
 		options.NoOutage = true
 		o.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: o.Upgrade.ID, Options: options, Members: o.Upgrade.Members})
 		o.awaitRest()

@@ -57,7 +57,7 @@ func newWorld(t *testing.T, s scenario, rng *rand.Rand) *world {
 	w.needs = newNeedsJudge(t, w)
 	for i := range w.voters + w.observers {
 		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0"),
-			machine: machine{reboots: map[string]int{}, frozen: map[string]patch{}}})
+			machine: machine{reboots: map[string]int{}, frozen: map[string]simulationPatch{}}})
 	}
 	return w
 }
@@ -173,7 +173,7 @@ func (w *world) due(e event, lines int) bool {
 
 func (w *world) over() bool {
 	up, job := w.Record(), w.lastRestart()
-	return (up == nil || up.Completed && up.Turn == nil) && !restart.Active(&job) && w.Maintenance == nil
+	return (up == nil || up.Completed && up.Turn == nil) && !restart.JobActive(&job) && w.Maintenance == nil
 }
 
 // allUp reports whether all members are running, except those that are permanently absent.

@@ -74,7 +74,7 @@ func (w *world) boot(m *member) {
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.migrator = servicework.NewMigrator(p.agent.Services, fakeHost{p})
 	p.keeper = servicework.NewKeeper(p.agent.Executor, fakeHost{p})
-	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
+	p.restarter = restart.NewRestarter(restart.RestartConfig{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
 		InContact: func(id string) bool { return p.processOf(id) != nil }, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 

@@ -78,9 +78,9 @@ func (w *world) mayGoOn(up model.Upgrade) bool {
 	return onRecord || slices.ContainsFunc(w.Parked, up.SameRun)
 }
 
-func (w *world) checkResult(try string, view runview.Run) {
-	s := runview.Summarize(view)
-	if view.Outcome == model.OutcomeFailed && len(s.Evidence) == 0 {
+func (w *world) checkResult(try string, v runview.Run) {
+	s := runview.Summarize(v)
+	if v.Outcome == model.OutcomeFailed && len(s.Evidence) == 0 {
 		w.fail("the history has no cause for %q", s.Headline)
 	}
 	s.Marks = nil

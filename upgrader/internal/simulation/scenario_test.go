@@ -55,7 +55,7 @@ type run struct {
 	flaw       flaw
 	victim     int           // a member's index
 	absence    time.Duration // if not 0, the victim is excluded, and stays down for this long
-	options    start.Body
+	options    start.StartBody
 	migrations []model.Migration
 	events     []event
 	hostWork
@@ -149,7 +149,7 @@ func drawService(rng *rand.Rand, name string) model.ServiceBuild {
 }
 
 func drawRun(rng *rand.Rand, k kind, size int) run {
-	r := run{kind: k, victim: rng.IntN(size), options: start.Body{Deadline: new("25s"), Probation: new("2s"), Force: true}}
+	r := run{kind: k, victim: rng.IntN(size), options: start.StartBody{Deadline: new("25s"), Probation: new("2s"), Force: true}}
 	if oneIn(rng, 3) {
 		r.flaw = pick(rng, failsCheck, failsStart, unhealthy, failsLate)
 	}

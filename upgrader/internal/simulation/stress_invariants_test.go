@@ -203,7 +203,7 @@ func (w *world) checkTranscript() {
 	for _, m := range w.Members {
 		names = append(names, m.Name)
 	}
-	for _, l := range transcript.Read(u, names) {
+	for _, l := range transcript.ReadTranscript(u, names) {
 		if l.Begins() {
 			clear(last)
 		}

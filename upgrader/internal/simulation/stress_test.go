@@ -30,7 +30,7 @@ func drawStress(rng *rand.Rand) scenario {
 	s := scenario{voters: 1 + rng.IntN(7), observers: rng.IntN(3), firstLoop: rng.IntN(9),
 		stress: &stress{dice: rand.New(rand.NewPCG(rng.Uint64(), 0)), moved: map[string]bool{}}}
 	size := s.voters + s.observers
-	r := run{kind: daemonUpgrade, victim: size - 1, options: start.Body{Deadline: new("25s"), Probation: new("1s"), Force: true,
+	r := run{kind: daemonUpgrade, victim: size - 1, options: start.StartBody{Deadline: new("25s"), Probation: new("1s"), Force: true,
 		OnFailure: pick(rng, "", model.OnFailureRollback), Hold: oneIn(rng, 4)}}
 	if oneIn(rng, 2) {
 		for _, phase := range model.MigrationPhases() {

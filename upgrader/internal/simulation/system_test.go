@@ -77,7 +77,7 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, order
 		case s.w.hasFlaw(m, failsCheck):
 			return model.Problemf(model.Refused, "the download failed")
 		case run == "":
-			f = host.Frozen{Packages: m.newPatch("").changes(), Needs: s.needs(patch{packages: m.pending})}
+			f = host.Frozen{Packages: m.newPatch("").changes(), Needs: s.needs(simulationPatch{packages: m.pending})}
 			if m.superseded {
 				f.Packages[0].To = "3"
 			}
@@ -86,7 +86,7 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, order
 		case !m.patch.ends.IsZero():
 			return errInstalling
 		case order.Undo:
-			m.use(patch{run: run, packages: m.back.packages, undo: true})
+			m.use(simulationPatch{run: run, packages: m.back.packages, undo: true})
 		default:
 			m.use(m.newPatch(run))
 		}
@@ -100,7 +100,7 @@ func (s fakeSystem) Needs(ctx context.Context, run string) (n host.Needs, err er
 	err = s.onMachine(ctx, func(m *member) error {
 		switch run {
 		case "":
-			n = s.needs(patch{})
+			n = s.needs(simulationPatch{})
 		case m.patchOf(run).run:
 			if m.patch.ends.IsZero() {
 				m.use(m.patchOf(run))
@@ -114,7 +114,7 @@ func (s fakeSystem) Needs(ctx context.Context, run string) (n host.Needs, err er
 	return n, err
 }
 
-func (s fakeSystem) needs(p patch) host.Needs {
+func (s fakeSystem) needs(p simulationPatch) host.Needs {
 	m, pending := s.m, p.toInstall()
 	n := host.Needs{Boot: m.boot(), Reboot: model.NeedNo, Replaced: map[string]string{},
 		Pending: len(pending) > 0, Installing: !p.ends.IsZero(), WayBack: s.w.wayBackOf(m, p)}
@@ -219,7 +219,7 @@ func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ host.
 // Withhold answers like a root helper that cannot leave a version out, except in the turns of an estate.
 func (s fakeSystem) Withhold(_ context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error {
 	defer s.w.lock()()
-	names := withheld.Among(planned, list, nil)
+	names := withheld.WithheldAmong(planned, list, nil)
 	if p := &s.m.patch; s.w.budget > 0 && s.w.holds(s.m) && p.run == run {
 		p.packages = slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return slices.Contains(names, name) })
 		return nil

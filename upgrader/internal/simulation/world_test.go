@@ -41,7 +41,7 @@ type world struct {
 	needs *needsJudge
 
 	// Only a year has these.
-	archive map[string][]*release // by binary
+	archive map[string][]*simulationRelease // by binary
 	judge   *judge
 }
 

@@ -50,8 +50,8 @@ func withSiblings(binary string) []string {
 
 func usedByDB(name string) bool { return name == "db" || strings.HasPrefix(name, "lib") }
 
-// release is one version of a source, which all of its binaries share. Its number is its index in their lists.
-type release struct {
+// simulationRelease is one version of a source, which all of its binaries share. Its number is its index in their lists.
+type simulationRelease struct {
 	week      int
 	defect    defect
 	onlyOn    string // the platform that has the defect, or "" for all
@@ -60,7 +60,7 @@ type release struct {
 	withdrawn bool
 }
 
-func (r *release) defectOn(m *member) defect {
+func (r *simulationRelease) defectOn(m *member) defect {
 	if r.onlyOn != "" && r.onlyOn != m.platform {
 		return ""
 	}

@@ -89,12 +89,12 @@ func (y *year) restore() {
 	y.note("restore")
 	y.judge.noteRestore()
 	var file bytes.Buffer
-	header := model.BackupHeader{Format: backupfile.Format, Cluster: "c", Version: "1.0.0", Level: fsm.Level}
+	header := model.BackupHeader{Format: backupfile.BackupFormat, Cluster: "c", Version: "1.0.0", Level: fsm.Level}
 	if _, err := y.records.View().WriteBackup(&file, header); err != nil {
 		y.fail("back up: %v", err)
 	}
 	put := fsm.RestorePut{ID: "r"}
-	found, err := backupfile.Read(&file, func(_ model.BackupHeader, r backupfile.Record) error {
+	found, err := backupfile.ReadBackup(&file, func(_ model.BackupHeader, r backupfile.Record) error {
 		put.Records = append(put.Records, r)
 		return nil
 	})

@@ -36,7 +36,7 @@ const alertLag = 10 * time.Second
 // consent is an approval of a version, for a schedule or for one run.
 type consent struct {
 	scope string
-	*release
+	*simulationRelease
 }
 
 func scopeOf(up *model.Upgrade) string {
@@ -90,7 +90,7 @@ func (j *judge) guarded(m *member) bool {
 }
 
 // noteApproval records the approval of a version. A waiver covers only its present installations.
-func (j *judge) noteApproval(up *model.Upgrade, r *release, waives bool) {
+func (j *judge) noteApproval(up *model.Upgrade, r *simulationRelease, waives bool) {
 	c := consent{scopeOf(up), r}
 	j.approved[c] = true
 	delete(j.takenBack, c)
@@ -124,16 +124,16 @@ func (j *judge) noteWithheld() {
 	}
 }
 
-func (j *judge) takeBack(r *release) {
+func (j *judge) takeBack(r *simulationRelease) {
 	for c := range j.approved {
-		if c.release == r {
+		if c.simulationRelease == r {
 			j.takenBack[c] = true
 		}
 	}
 }
 
 // hasBaked reports whether a first host has run a version for as long as a run requires.
-func (j *judge) hasBaked(up *model.Upgrade, first *member, r *release) bool {
+func (j *judge) hasBaked(up *model.Upgrade, first *member, r *simulationRelease) bool {
 	t := j.trialOf(first, r)
 	return t.healthy >= bakeOf(j.optionsOf(up)) || t.healthy > 0 && slices.Contains(t.waivedFor, scopeOf(up))
 }

@@ -17,15 +17,15 @@ type judge struct {
 	w         *world
 	schedules map[string]model.PatchSchedule // by name, as the operator has last set them
 	trials    map[onHost]*trial
-	seen      map[*release]time.Time // when a host first had it in its lists
-	missed    map[onHost]time.Time   // when a host first told Theseus that it was withdrawn
+	seen      map[*simulationRelease]time.Time // when a host first had it in its lists
+	missed    map[onHost]time.Time             // when a host first told Theseus that it was withdrawn
 	ill       map[*member]time.Duration
-	claimed   map[*member]time.Time // when its last turn began
-	banned    map[*release]string   // says what a person has done to withhold it
+	claimed   map[*member]time.Time         // when its last turn began
+	banned    map[*simulationRelease]string // says what a person has done to withhold it
 	approved  map[consent]bool
 	waived    map[consent]bool
-	takenBack map[consent]bool  // it was withheld after its approval
-	accepted  map[*release]bool // the operator has accepted its defect
+	takenBack map[consent]bool            // it was withheld after its approval
+	accepted  map[*simulationRelease]bool // the operator has accepted its defect
 	blackouts []blackout
 	monitoring
 
@@ -35,7 +35,7 @@ type judge struct {
 
 type onHost struct {
 	id string
-	*release
+	*simulationRelease
 }
 
 // trial is the time that one host has had with one version.
@@ -47,8 +47,8 @@ type trial struct {
 }
 
 func newJudge(w *world) *judge {
-	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*release]time.Time{},
-		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[consent]bool{}, accepted: map[*release]bool{},
+	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*simulationRelease]time.Time{},
+		ill: map[*member]time.Duration{}, banned: map[*simulationRelease]string{}, approved: map[consent]bool{}, accepted: map[*simulationRelease]bool{},
 		missed: map[onHost]time.Time{}, waived: map[consent]bool{}, takenBack: map[consent]bool{},
 		claimed:    map[*member]time.Time{},
 		monitoring: monitoring{fired: map[string]int{}}}
@@ -67,14 +67,14 @@ func (j *judge) noteChange(m *member, name string, n int) {
 	}
 }
 
-func (j *judge) noteSight(r *release) { j.seen[r] = cmp.Or(j.seen[r], time.Now()) }
+func (j *judge) noteSight(r *simulationRelease) { j.seen[r] = cmp.Or(j.seen[r], time.Now()) }
 
-func (j *judge) noteWithdrawal(m *member, r *release) {
+func (j *judge) noteWithdrawal(m *member, r *simulationRelease) {
 	j.missed[onHost{m.id, r}] = cmp.Or(j.missed[onHost{m.id, r}], time.Now())
 }
 
 // knownWithdrawn reports whether a host of a platform has found a version withdrawn, in time for the others to hear of it.
-func (j *judge) knownWithdrawn(platform string, r *release) bool {
+func (j *judge) knownWithdrawn(platform string, r *simulationRelease) bool {
 	return slices.ContainsFunc(j.w.members, func(m *member) bool {
 		at, found := j.missed[onHost{m.id, r}]
 		return found && m.platform == platform && time.Since(at) > lag
@@ -155,7 +155,7 @@ func (j *judge) checkTurn(up *model.Upgrade, m *member) {
 		return
 	}
 	s := j.schedules[up.Archive.Hosts.Scheduled.Schedule]
-	if hours, err := window.Parse(s.Window); err != nil || !hours.Open(time.Now()) {
+	if hours, err := window.ParseWindow(s.Window); err != nil || !hours.Open(time.Now()) {
 		j.w.fail("%s begins a turn outside the window %s", m.id, s.Window)
 	}
 	if !j.covers(*s.Options, m) {
@@ -232,7 +232,7 @@ func bakeOf(o model.PatchOptions) time.Duration {
 	return d
 }
 
-func (j *judge) trialOf(m *member, r *release) *trial {
+func (j *judge) trialOf(m *member, r *simulationRelease) *trial {
 	return cmp.Or(j.trials[onHost{m.id, r}], &trial{})
 }
 
@@ -260,7 +260,7 @@ func (j *judge) unproven(up *model.Upgrade, m *member, name string, n int) strin
 	return ""
 }
 
-func (j *judge) isIllWith(first *member, r *release) bool {
+func (j *judge) isIllWith(first *member, r *simulationRelease) bool {
 	counts := first.broken || j.trialOf(first, r).agentRan
 	return counts && j.ill[first] > lag
 }

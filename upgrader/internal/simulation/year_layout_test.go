@@ -51,7 +51,7 @@ func (y *year) openings() (all []time.Time) {
 		texts = append(texts, s.Window)
 	}
 	for _, text := range texts {
-		if w, err := window.Parse(text); err == nil && text != "" {
+		if w, err := window.ParseWindow(text); err == nil && text != "" {
 			all = append(all, w.Next(time.Now().Add(24*time.Hour)))
 		}
 	}

@@ -270,7 +270,7 @@ func (y *year) due(name string) (n int) {
 }
 
 func (y *year) hasBadSince(name string, n int) bool {
-	return slices.ContainsFunc(y.archive[name][n:], func(r *release) bool {
+	return slices.ContainsFunc(y.archive[name][n:], func(r *simulationRelease) bool {
 		return r.defect != "" || r.framed || r.withdrawn || y.judge.banned[r] != ""
 	})
 }

@@ -41,7 +41,7 @@ func (s versionedSystem) without(changes []model.PackageChange, names []string) 
 // free returns the updates that are neither withheld nor on hold.
 func (s versionedSystem) free() []model.PackageChange {
 	all := s.m.updates()
-	return s.without(all, updates.Withheld(all, s.m.withheld, sourceNames))
+	return s.without(all, updates.WithheldNames(all, s.m.withheld, sourceNames))
 }
 
 func only(changes []model.PackageChange, names []string) []model.PackageChange {
@@ -193,7 +193,7 @@ func (s versionedSystem) Withhold(ctx context.Context, run string, list []model.
 		if run == "" {
 			m.withheld = list
 		} else if l := m.lists[run]; l != nil && l.begun.IsZero() && !l.undo {
-			l.withheld = append(l.withheld, updates.Withheld(l.changes, list, sourceNames)...)
+			l.withheld = append(l.withheld, updates.WithheldNames(l.changes, list, sourceNames)...)
 		}
 		return nil
 	})

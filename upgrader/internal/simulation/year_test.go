@@ -58,7 +58,7 @@ func inYear(t *testing.T, seed int, story func(*year)) (trace []string) {
 func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) (trace []string) {
 	l := layout{[]int{0, 1, 1, 0, 1}, 1}
 	w := newEstate(t, seed, l)
-	w.archive = map[string][]*release{}
+	w.archive = map[string][]*simulationRelease{}
 	w.judge = newJudge(w)
 	for _, m := range w.members {
 		m.packageState = newPackageState(bookworm)
@@ -80,7 +80,7 @@ func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) (
 
 func (y *year) release(name string, d defect) {
 	y.note("release", name, fmt.Sprint(len(y.archive[name])), string(d))
-	r := &release{week: y.week, defect: d}
+	r := &simulationRelease{week: y.week, defect: d}
 	for _, binary := range withSiblings(name) {
 		y.archive[binary] = append(y.archive[binary], r)
 	}
@@ -129,7 +129,7 @@ func (y *year) opening(at time.Time) {
 }
 
 func restsInWindow(up *model.Upgrade) bool {
-	return up.Bake.Passed < yearBake || up.Bake.Wait != nil || !schedule.Open(up.Options, time.Now())
+	return up.Bake.Passed < yearBake || up.Bake.Wait != nil || !schedule.InWindow(up.Options, time.Now())
 }
 
 // justRefused reports whether the schedule has yet to repeat a refused start, or to call for it.

@@ -30,7 +30,7 @@ func quote(conn net.Conn) {
 func TestSend_HidesEchoedSecrets(t *testing.T) {
 	mail := listen(t, quote)
 	for _, how := range []string{"", "&auth=Plain", "&auth=OAuth2", "&auth=CRAMMD5"} {
-		err := New().Send(t.Context(), model.Receiver{URL: "smtp://ops:hunter2@" + mail + "/?from=a@example.com&to=b@example.com" + how}, message())
+		err := NewPoster().Send(t.Context(), model.Receiver{URL: "smtp://ops:hunter2@" + mail + "/?from=a@example.com&to=b@example.com" + how}, message())
 		if want := "smtp://" + mail + ": login: it answered 535"; err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", how, err, want)
 		}
@@ -46,7 +46,7 @@ func TestSend_HidesEchoedSecrets(t *testing.T) {
 		conn.Close()
 	}))
 	defer web.Close()
-	err := New().Send(t.Context(), model.Receiver{URL: web.URL + "/x1%2By2z", Secret: NewSecret()}, message())
+	err := NewPoster().Send(t.Context(), model.Receiver{URL: web.URL + "/x1%2By2z", Secret: NewSecret()}, message())
 	if err == nil || strings.Contains(err.Error(), "y2z") {
 		t.Error(err)
 	}
@@ -80,12 +80,12 @@ func TestSend_ReadableErrors(t *testing.T) {
 		if IsWebhook(r) {
 			r.Secret = NewSecret()
 		}
-		ctx, stop := context.WithTimeout(t.Context(), Limit)
+		ctx, stop := context.WithTimeout(t.Context(), PostLimit)
 		if strings.Contains(want, "within") {
 			stop()
 			ctx, stop = context.WithTimeout(t.Context(), time.Second)
 		}
-		err := New().Send(ctx, r, message())
+		err := NewPoster().Send(ctx, r, message())
 		stop()
 		if err == nil || !strings.Contains(err.Error(), ": "+want) {
 			t.Errorf("%s: got %v, want %s", url, err, want)
@@ -107,11 +107,11 @@ func TestCheck_NamesURLProblem(t *testing.T) {
 		if IsWebhook(r) {
 			r.Secret = NewSecret()
 		}
-		if err := Check(r); err == nil || err.Error() != want {
+		if err := CheckReceiver(r); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", url, err, want)
 		}
 	}
-	err := Check(model.Receiver{URL: "smtp://u:hunter?2@x/&from=a@example.com&to=b@example.com&from=b"})
+	err := CheckReceiver(model.Receiver{URL: "smtp://u:hunter?2@x/&from=a@example.com&to=b@example.com&from=b"})
 	if err == nil || strings.Contains(err.Error(), "2@x") {
 		t.Errorf("a password parsed as an option: %v", err)
 	}

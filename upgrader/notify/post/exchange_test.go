@@ -34,7 +34,7 @@ func (a answering) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func sendTo(t *testing.T, url string, answer answering) error {
-	p, r := New(), model.Receiver{URL: url}
+	p, r := NewPoster(), model.Receiver{URL: url}
 	p.client.Transport = answer
 	if IsWebhook(r) {
 		r.Secret = NewSecret()
@@ -108,7 +108,7 @@ func TestSend_RetryAfter(t *testing.T) {
 // TestMain sets a proxy that refuses every request.
 func TestSend_Proxy(t *testing.T) {
 	for _, url := range httpReceivers[1:] {
-		if err := New().Send(t.Context(), model.Receiver{URL: url}, message()); err == nil || !strings.Contains(err.Error(), "the proxy answered 403 Forbidden (through the proxy 127.0.0.1:") {
+		if err := NewPoster().Send(t.Context(), model.Receiver{URL: url}, message()); err == nil || !strings.Contains(err.Error(), "the proxy answered 403 Forbidden (through the proxy 127.0.0.1:") {
 			t.Errorf("%s: %v", url, err)
 		}
 	}
@@ -125,7 +125,7 @@ func TestSend_EndOfTroubleResolvesAlert(t *testing.T) {
 		{opsgenie, "msg_down", []string{"/v2/alerts {", `"alias":"msg_down"`}},
 		{opsgenie, "msg_up", []string{"/v2/alerts/msg_down/close?identifierType=alias {"}},
 	} {
-		p, sent := New(), ""
+		p, sent := NewPoster(), ""
 		p.client.Transport = answering(func(r *http.Request) (int, http.Header, string) {
 			body, _ := io.ReadAll(r.Body)
 			sent = r.URL.RequestURI() + " " + string(body)

@@ -162,9 +162,9 @@ func compose(n model.Notice, withHTML bool) *mail.Msg {
 	m.SetUserAgent("theseusd")
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
 	m.Subject(headline(n.Text, subjectLimit))
-	m.SetBodyString(mail.TypeTextPlain, textOf(n))
+	m.SetBodyString(mail.TypeTextPlain, postTextOf(n))
 	if withHTML {
-		m.AddAlternativeString(mail.TypeTextHTML, fmt.Sprintf("<pre>%s</pre>", html.EscapeString(textOf(n))))
+		m.AddAlternativeString(mail.TypeTextHTML, fmt.Sprintf("<pre>%s</pre>", html.EscapeString(postTextOf(n))))
 	}
 	return m
 }

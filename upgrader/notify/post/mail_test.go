@@ -85,7 +85,7 @@ func TestMail_HeadersAndCloseAtQuit(t *testing.T) {
 	s, n := newMailServer(t), message()
 	n.Text = "failed: \x1b[31mZürich\r\x00 " + strings.Repeat("long ", 500) + "\nsecond line"
 	r := model.Receiver{URL: s.url + "&to=root"}
-	if err := New().Send(t.Context(), r, n); err != nil || Check(r) != nil || len(s.mails()) != 1 {
+	if err := NewPoster().Send(t.Context(), r, n); err != nil || CheckReceiver(r) != nil || len(s.mails()) != 1 {
 		t.Fatalf("%d mails: %v", len(s.mails()), err)
 	}
 	got, err := mail.ReadMessage(strings.NewReader(s.mails()[0]))
@@ -103,7 +103,7 @@ func TestMail_HeadersAndCloseAtQuit(t *testing.T) {
 }
 
 func TestMail_OneRecipientRefused(t *testing.T) {
-	s, p := newMailServer(t), New()
+	s, p := newMailServer(t), NewPoster()
 	for range 2 {
 		err := p.Send(t.Context(), model.Receiver{URL: s.url + "&to=refused@example.com,ops@example.com"}, message())
 		if err == nil || !strings.HasSuffix(err.Error(), "recipient: it answered 550") || len(s.mails()) != 1 {
@@ -121,7 +121,7 @@ func TestMail_SilentServer(t *testing.T) {
 		io.Copy(io.Discard, conn)
 		closed <- struct{}{}
 	}) + "/?from=a@example.com&to=b@example.com"}
-	p := New()
+	p := NewPoster()
 	for range 20 {
 		ctx, giveUp := context.WithCancel(t.Context())
 		go func() { <-connected; giveUp() }()
@@ -137,7 +137,7 @@ func TestMail_SilentServer(t *testing.T) {
 	if err := p.Send(t.Context(), model.Receiver{URL: newMailServer(t).url + "&to=ops@example.com"}, message()); err != nil {
 		t.Error(err)
 	}
-	if limit := LimitFor(silent); limit < 30*time.Second {
+	if limit := PostLimitFor(silent); limit < 30*time.Second {
 		t.Errorf("%s is too short for a server that delays its greeting", limit)
 	}
 }

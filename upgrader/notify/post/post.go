@@ -21,19 +21,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Limit is the timeout for all receivers except mail servers.
-const Limit = 15 * time.Second
+// PostLimit is the timeout for all receivers except mail servers.
+const PostLimit = 15 * time.Second
 
-// mailLimit is the timeout for mail. It is longer than Limit because mail servers delay their
+// mailLimit is the timeout for mail. It is longer than PostLimit because mail servers delay their
 // greeting on purpose, to deter spam.
 const mailLimit = time.Minute
 
-// LimitFor returns the timeout of Send for a receiver.
-func LimitFor(r model.Receiver) time.Duration {
+// PostLimitFor returns the timeout of Send for a receiver.
+func PostLimitFor(r model.Receiver) time.Duration {
 	if isMail(r) {
 		return mailLimit
 	}
-	return Limit
+	return PostLimit
 }
 
 // Poster sends messages. It is safe for concurrent use, and no receiver can delay another.
@@ -43,18 +43,18 @@ type Poster struct {
 	mailed     *lru.Cache[mailed, struct{}]
 }
 
-// New returns a Poster.
-func New() *Poster {
+// NewPoster returns a Poster.
+func NewPoster() *Poster {
 	recent, _ := lru.New[mailed, struct{}](4096) // fails only for a size below 1
 	return &Poster{client: newClient(false), unverified: newClient(true), mailed: recent}
 }
 
 // Send returns nil once the receiver has acknowledged the message. Nothing is sent after it returns.
 func (p *Poster) Send(ctx context.Context, r model.Receiver, n model.Notice) error {
-	ctx, cancel := context.WithTimeout(ctx, LimitFor(r))
+	ctx, cancel := context.WithTimeout(ctx, PostLimitFor(r))
 	defer cancel()
 	if err := p.send(ctx, r, n); err != nil {
-		return fmt.Errorf("%s: %w", Place(r), err)
+		return fmt.Errorf("%s: %w", ReceiverPlace(r), err)
 	}
 	return nil
 }
@@ -79,13 +79,13 @@ func (p *Poster) send(ctx context.Context, r model.Receiver, n model.Notice) err
 	return redact(cmp.Or(x.failure, err), began)
 }
 
-// textOf returns the human-readable message. The id in its last line identifies duplicates.
-func textOf(n model.Notice) string { return n.Text + "\n\nmessage " + n.ID }
+// postTextOf returns the human-readable message. The id in its last line identifies duplicates.
+func postTextOf(n model.Notice) string { return n.Text + "\n\nmessage " + n.ID }
 
 var errURL = errors.New("url: expected a URL such as https://hooks.example.com/theseus or smtp://user:password@mail.example.com/?from=a@example.com&to=b@example.com")
 
-// Check returns an error if a receiver is invalid. The error contains no secrets.
-func Check(r model.Receiver) error {
+// CheckReceiver returns an error if a receiver is invalid. The error contains no secrets.
+func CheckReceiver(r model.Receiver) error {
 	u, err := url.Parse(r.URL)
 	switch {
 	case err != nil || u.Scheme == "" || u.Hostname() == "" && showsHost(r):
@@ -121,8 +121,8 @@ func showsHost(r model.Receiver) bool {
 
 func isMail(r model.Receiver) bool { return strings.HasPrefix(strings.ToLower(r.URL), "smtp:") }
 
-// Place returns the part of a receiver's URL that is safe to display.
-func Place(r model.Receiver) string {
+// ReceiverPlace returns the part of a receiver's URL that is safe to display.
+func ReceiverPlace(r model.Receiver) string {
 	u, err := url.Parse(r.URL)
 	switch {
 	case err != nil:

@@ -51,7 +51,7 @@ func TestWebhook_SignedMessage(t *testing.T) {
 		w.WriteHeader(http.StatusNoContent)
 	}))
 	defer s.Close()
-	if err := New().Send(t.Context(), model.Receiver{URL: s.URL, Secret: secret}, message()); err != nil {
+	if err := NewPoster().Send(t.Context(), model.Receiver{URL: s.URL, Secret: secret}, message()); err != nil {
 		t.Error(err)
 	}
 }
@@ -62,7 +62,7 @@ func TestWebhook_Requires2xx(t *testing.T) {
 			w.Header().Set("Location", "/elsewhere")
 			w.WriteHeader(status)
 		}))
-		err := New().Send(t.Context(), model.Receiver{URL: s.URL, Secret: NewSecret()}, message())
+		err := NewPoster().Send(t.Context(), model.Receiver{URL: s.URL, Secret: NewSecret()}, message())
 		s.Close()
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprint(status)) {
 			t.Errorf("%d: %v", status, err)
@@ -103,16 +103,16 @@ func TestSend_NoSecretsInErrors(t *testing.T) {
 		if IsWebhook(r) {
 			r.Secret = secret
 		}
-		if err := Check(r); err != nil {
+		if err := CheckReceiver(r); err != nil {
 			t.Errorf("%s: %v", u, err)
 		}
-		err := New().Send(t.Context(), r, message())
+		err := NewPoster().Send(t.Context(), r, message())
 		if err == nil {
 			t.Errorf("%s: Send succeeded without a reachable receiver", u)
 			continue
 		}
 		tried[strings.SplitN(u, ":", 2)[0]] = true
-		if text := err.Error() + Place(r); strings.Contains(text, "SECRET") || strings.Contains(text, "hunter2") || strings.Contains(text, "eb243592") || strings.Contains(text, secret) {
+		if text := err.Error() + ReceiverPlace(r); strings.Contains(text, "SECRET") || strings.Contains(text, "hunter2") || strings.Contains(text, "eb243592") || strings.Contains(text, secret) {
 			t.Errorf("%s: %s", u, text)
 		}
 		t.Log(err)
@@ -127,7 +127,7 @@ func TestSend_NoSecretsInErrors(t *testing.T) {
 func TestCheck_InvalidReceivers(t *testing.T) {
 	for _, r := range []model.Receiver{{}, {URL: "hooks.example.com/x"}, {URL: "https:///x"}, {URL: "https://x/", Secret: "short"}, {URL: "telegram://x@telegram?chats=x"}, {URL: "slack://x"}, {URL: "https://[x"},
 		{URL: "slack://hook:T0SECRETT-B0SECRETB-XXXXXXXXXXXXXXXXXXSECRET@webhook", Secret: NewSecret()}} {
-		if Check(r) == nil {
+		if CheckReceiver(r) == nil {
 			t.Errorf("%+v was accepted", r)
 		}
 	}

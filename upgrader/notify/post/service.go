@@ -96,7 +96,7 @@ func (p *Poster) serve(x *exchange, service types.Service, n model.Notice) error
 			s.Config.Action = "resolve"
 		}
 	}
-	return service.Send(textOf(n), &types.Params{})
+	return service.Send(postTextOf(n), &types.Params{})
 }
 
 // incidentKey returns the key that identifies a message's incident to a pager. A trouble uses its own ID
@@ -108,7 +108,7 @@ func incidentKey(configured string, n model.Notice) string {
 
 func sendGoogleChat(x *exchange, c *googlechat.Config, n model.Notice) error {
 	address := url.URL{Scheme: "https", Host: c.Host, Path: c.Path, RawQuery: url.Values{"key": {c.Key}, "token": {c.Token}}.Encode()}
-	_, err := postJSON(x, address.String(), http.Header{}, googlechat.JSON{Text: textOf(n)})
+	_, err := postJSON(x, address.String(), http.Header{}, googlechat.JSON{Text: postTextOf(n)})
 	return err
 }
 
@@ -121,11 +121,11 @@ func sendOpsgenie(x *exchange, c *opsgenie.Config, n model.Notice) error {
 			Note   string `json:"note"`
 			Source string `json:"source,omitempty"`
 			User   string `json:"user,omitempty"`
-		}{textOf(n), c.Source, c.User})
+		}{postTextOf(n), c.Source, c.User})
 		return err
 	}
 	_, err := postJSON(x, address.String(), header, opsgenie.AlertPayload{
-		Message: cmp.Or(c.Title, headline(n.Text, opsgenie.MaxMessageLength)), Description: strings.TrimSpace(textOf(n) + "\n" + c.Description),
+		Message: cmp.Or(c.Title, headline(n.Text, opsgenie.MaxMessageLength)), Description: strings.TrimSpace(postTextOf(n) + "\n" + c.Description),
 		Alias:      incidentKey(c.Alias, n), // Opsgenie's deduplication key
 		Responders: c.Responders, VisibleTo: c.VisibleTo, Actions: c.Actions, Tags: c.Tags, Details: c.Details,
 		Entity: c.Entity, Source: c.Source, Priority: c.Priority, User: c.User, Note: c.Note,
@@ -137,7 +137,7 @@ var errNotOK = errors.New("the answer is not ok")
 
 // sendSlack also checks the response body, because Slack rejects some messages with status 200.
 func sendSlack(x *exchange, c *slack.Config, n model.Notice) error {
-	payload := slack.CreateJSONPayload(c, textOf(n))
+	payload := slack.CreateJSONPayload(c, postTextOf(n))
 	if !c.Token.IsAPIToken() {
 		answer, err := postJSON(x, c.Token.WebhookURL(), http.Header{}, payload)
 		if err == nil && len(answer) > 0 && string(answer) != "ok" {

@@ -14,7 +14,7 @@ import (
 // ContextCommand returns `theseus context`.
 func ContextCommand(a *cli.App) *cobra.Command {
 	list := cli.Leaf("list", "List the saved contexts", 0, 0, func(c *cobra.Command, _ []string) error {
-		book, err := contexts.Read(contexts.Path(a.Env))
+		book, err := contexts.ReadContexts(contexts.ContextsPath(a.Env))
 		if err != nil {
 			return err
 		}
@@ -25,14 +25,14 @@ func ContextCommand(a *cli.App) *cobra.Command {
 		return cli.ShowValue(a, c, shownOf(book, current), table.Of(contextList))
 	})
 	use := cli.Leaf("use NAME", "Set the current context", 1, 1, func(_ *cobra.Command, args []string) error {
-		chosen, err := changeContext(a, args[0], func(b *contexts.Book) { b.Current = args[0] })
+		chosen, err := changeContext(a, args[0], func(b *contexts.Contexts) { b.Current = args[0] })
 		if unused := a.Unused(chosen); err == nil && unused != "" {
 			return a.Tell(nil, "%s is the current context, but %s", chosen.Name, unused)
 		}
 		return a.Tell(err, "using %s", chosen.Name)
 	})
 	forget := cli.Leaf("delete NAME", "Delete a context; its token stays valid until it expires", 1, 1, func(_ *cobra.Command, args []string) error {
-		_, err := changeContext(a, args[0], func(b *contexts.Book) { b.Delete(args[0]) })
+		_, err := changeContext(a, args[0], func(b *contexts.Contexts) { b.Delete(args[0]) })
 		return a.Tell(err, "deleted context %s", args[0])
 	})
 	list.Example, use.Example, forget.Example = "  theseus context list", "  theseus context use prod", "  theseus context delete prod"
@@ -40,8 +40,8 @@ func ContextCommand(a *cli.App) *cobra.Command {
 }
 
 // changeContext applies do for an existing context, saves the file, and returns the context's previous value.
-func changeContext(a *cli.App, name string, do func(*contexts.Book)) (was contexts.Context, err error) {
-	err = contexts.Change(contexts.Path(a.Env), func(b *contexts.Book) error {
+func changeContext(a *cli.App, name string, do func(*contexts.Contexts)) (was contexts.Login, err error) {
+	err = contexts.ChangeContexts(contexts.ContextsPath(a.Env), func(b *contexts.Contexts) error {
 		known, err := b.Named(name)
 		if err != nil {
 			return err
@@ -62,7 +62,7 @@ type contextRow struct {
 	Endpoints []string `json:"endpoints"`
 }
 
-func shownOf(b contexts.Book, current string) []contextRow {
+func shownOf(b contexts.Contexts, current string) []contextRow {
 	all := []contextRow{}
 	for _, c := range b.Contexts {
 		all = append(all, contextRow{c.Name, c.Name == current, c.User, c.Expires, c.Endpoints})

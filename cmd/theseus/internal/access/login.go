@@ -28,9 +28,9 @@ type LoginFlow struct {
 	print    string // required CA fingerprint, if given
 	user     string
 	TTL      time.Duration
-	Book     contexts.Book // the contexts file, as read before the first prompt
-	members  int           // number of members in the cluster
-	replace  bool          // may replace another cluster's context of this name
+	Book     contexts.Contexts // the contexts file, as read before the first prompt
+	members  int               // number of members in the cluster
+	replace  bool              // may replace another cluster's context of this name
 }
 
 // LoginCommand returns `theseus login`.
@@ -68,7 +68,7 @@ that of tls/ca.pem in the data directory of a member. Without a terminal give --
 			return err
 		}
 		l.Endpoint, l.name = strings.TrimRight(reachable(c.Context(), endpoints), "/"), name
-		if l.Book, err = contexts.Read(contexts.Path(a.Env)); err != nil {
+		if l.Book, err = contexts.ReadContexts(contexts.ContextsPath(a.Env)); err != nil {
 			return err
 		}
 		return l.run(c)
@@ -116,7 +116,7 @@ func (l *LoginFlow) RunWith(c *cobra.Command, ca []byte, user, password string) 
 		return cli.Usage(c, err)
 	}
 	defer api.Close()
-	made, err := l.addClusterInfo(c.Context(), api, contexts.Context{Name: l.contextName(), Endpoints: []string{l.Endpoint}, CA: string(ca), User: user})
+	made, err := l.addClusterInfo(c.Context(), api, contexts.Login{Name: l.contextName(), Endpoints: []string{l.Endpoint}, CA: string(ca), User: user})
 	if err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (l *LoginFlow) credentials(ctx context.Context) (user string, passwords []s
 }
 
 // addClusterInfo adds the cluster's ID, endpoints and CAs to the context.
-func (l *LoginFlow) addClusterInfo(ctx context.Context, api *client.Client, made contexts.Context) (contexts.Context, error) {
+func (l *LoginFlow) addClusterInfo(ctx context.Context, api *client.Client, made contexts.Login) (contexts.Login, error) {
 	var info model.Info
 	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
 		return made, err
@@ -178,7 +178,7 @@ func (l *LoginFlow) addClusterInfo(ctx context.Context, api *client.Client, made
 }
 
 // askToReplace asks before replacing another cluster's context of the same name.
-func (l *LoginFlow) askToReplace(c *cobra.Command, made contexts.Context) error {
+func (l *LoginFlow) askToReplace(c *cobra.Command, made contexts.Login) error {
 	taken := confirmReplace(&l.Book, made)
 	if taken == nil || !l.InTerminal {
 		return taken
@@ -193,7 +193,7 @@ func (l *LoginFlow) askToReplace(c *cobra.Command, made contexts.Context) error 
 }
 
 // confirmReplace fails if the name belongs to another cluster's context.
-func confirmReplace(b *contexts.Book, made contexts.Context) error {
+func confirmReplace(b *contexts.Contexts, made contexts.Login) error {
 	known, err := b.Named(made.Name)
 	if err != nil || known.Same(made) {
 		return nil
@@ -203,9 +203,9 @@ func confirmReplace(b *contexts.Book, made contexts.Context) error {
 }
 
 // remember obtains and saves a token, after checking that the file is writable.
-func (l *LoginFlow) remember(ctx context.Context, api *client.Client, made contexts.Context) error {
-	path := contexts.Path(l.Env)
-	if err := contexts.Change(path, func(*contexts.Book) error { return nil }); err != nil {
+func (l *LoginFlow) remember(ctx context.Context, api *client.Client, made contexts.Login) error {
+	path := contexts.ContextsPath(l.Env)
+	if err := contexts.ChangeContexts(path, func(*contexts.Contexts) error { return nil }); err != nil {
 		return err
 	}
 	made.Expires = time.Now().Add(l.TTL).UTC().Format(time.RFC3339)
@@ -214,7 +214,7 @@ func (l *LoginFlow) remember(ctx context.Context, api *client.Client, made conte
 		return explainTokenError(err)
 	}
 	made.Token = token.Token
-	err := contexts.Change(path, func(b *contexts.Book) error {
+	err := contexts.ChangeContexts(path, func(b *contexts.Contexts) error {
 		if taken := confirmReplace(b, made); taken != nil && !l.replace {
 			return taken
 		}

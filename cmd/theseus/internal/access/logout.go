@@ -38,7 +38,7 @@ the next login. ` + "`theseus context delete`" + ` forgets them.`
 		if err := revoke(c.Context(), in); err != nil {
 			return err
 		}
-		err = contexts.Change(contexts.Path(a.Env), func(b *contexts.Book) error {
+		err = contexts.ChangeContexts(contexts.ContextsPath(a.Env), func(b *contexts.Contexts) error {
 			if known, err := b.Named(in.Name); err == nil && known.Token == in.Token {
 				known.Token, known.Expires = "", ""
 			}
@@ -50,7 +50,7 @@ the next login. ` + "`theseus context delete`" + ` forgets them.`
 }
 
 // revoke revokes a context's token. A token that is already invalid is not an error.
-func revoke(ctx context.Context, in contexts.Context) error {
+func revoke(ctx context.Context, in contexts.Login) error {
 	api, err := client.New(client.Config{Endpoint: in.Endpoints[0], Others: in.Endpoints[1:], Token: in.Token, CA: []byte(in.CA)})
 	if err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Command returns `theseus audit`.
-func Command(a *cli.App) *cobra.Command {
+// AuditCommand returns `theseus audit`.
+func AuditCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("audit", "Show the audit trail: who changed what and from where, newest first", 0, 0, nil)
 	limit := c.Flags().Int("limit", 100, "maximum number of entries, up to 1000")
 	before := c.Flags().Uint64("before", 0, "only entries before this index")
@@ -41,7 +41,7 @@ func Command(a *cli.App) *cobra.Command {
 			return a.Show(c, raw, table.Of(actsTable))
 		})
 	}
-	c.AddCommand(exportCommand(a), verifyCommand(a))
+	c.AddCommand(exportCommand(a), verifyAuditCommand(a))
 	return c
 }
 

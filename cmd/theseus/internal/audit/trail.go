@@ -98,7 +98,7 @@ func exportCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-func verifyCommand(a *cli.App) *cobra.Command {
+func verifyAuditCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("verify [FILE]", "Verify that the audit trail is unaltered, and that it matches an earlier export in FILE", 0, 1, nil)
 	offline := c.Flags().Bool("offline", false, "verify only FILE, without contacting the cluster")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -123,7 +123,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			now, err := auditfile.Read(lines)
+			now, err := auditfile.ReadTrail(lines)
 			if err == nil && earlier != nil {
 				err = now.Continues(earlier)
 			}
@@ -145,7 +145,7 @@ func readExportedTrail(name string) (*auditfile.Trail, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the export: %w", err)
 	}
-	trail, err := auditfile.Read(bytes.FieldsFunc(raw, func(r rune) bool { return r == '\n' }))
+	trail, err := auditfile.ReadTrail(bytes.FieldsFunc(raw, func(r rune) bool { return r == '\n' }))
 	if err != nil {
 		return nil, fmt.Errorf("%s was altered after the export:\n%w", name, err)
 	}
@@ -169,7 +169,7 @@ func showVerifiedTrail(a *cli.App, c *cobra.Command, trail, earlier *auditfile.T
 	return a.Tell(nil, "no change was found")
 }
 
-func classesTable(w io.Writer, all []auditfile.Summary) {
+func classesTable(w io.Writer, all []auditfile.TrailSummary) {
 	table.Head(w, "CLASS", "LINES", "FIRST", "LAST", "IN FILE TOO")
 	for _, s := range all {
 		same := ""

@@ -23,9 +23,9 @@ func (f *fullClass) add(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.previous = auditfile.Digest(line)
+	f.previous = auditfile.AuditDigest(line)
 	f.lines = append(f.lines, line)
-	f.lines = f.lines[max(0, len(f.lines)-auditfile.Kept):]
+	f.lines = f.lines[max(0, len(f.lines)-auditfile.AuditKept):]
 }
 
 func (f *fullClass) page(before uint64) []json.RawMessage {
@@ -41,7 +41,7 @@ func (f *fullClass) page(before uint64) []json.RawMessage {
 // Lines that expire during the read must not look like deleted ones.
 func TestAuditTrail_ConcurrentAppends(t *testing.T) {
 	var f fullClass
-	for range auditfile.Kept + 5 {
+	for range auditfile.AuditKept + 5 {
 		f.add(t)
 	}
 	lines, err := wholeTrail(t.Context(), func(_ context.Context, before uint64) ([]json.RawMessage, error) {
@@ -51,7 +51,7 @@ func TestAuditTrail_ConcurrentAppends(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := auditfile.Read(lines); err != nil {
+	if _, err := auditfile.ReadTrail(lines); err != nil {
 		t.Error(err)
 	}
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// Command returns `theseus backup`.
-func Command(a *cli.App) *cobra.Command {
+// BackupCommand returns `theseus backup`.
+func BackupCommand(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Back up the cluster's records, and restore them",
 		createCommand(a),
 		a.Reader("list", "List the backups on all members, newest first", table.Of(backupsTable), "backups"),
@@ -32,7 +32,7 @@ func Command(a *cli.App) *cobra.Command {
 		cli.Leaf("remove NAME", "Remove a backup from all members that have it", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Write(c, "DELETE", client.Path("backups", args[0]), nil, "removed %s", args[0])
 		}),
-		scheduleCommand(a), verifyCommand(a), restoreCommand(a), dismissCommand(a))
+		scheduleCommand(a), verifyBackupCommand(a), restoreCommand(a), dismissCommand(a))
 }
 
 func dismissCommand(a *cli.App) *cobra.Command {
@@ -133,7 +133,7 @@ func readBackup(path string) (model.BackupContents, error) {
 		return model.BackupContents{}, err
 	}
 	defer f.Close()
-	return backupfile.Read(f, nil)
+	return backupfile.ReadBackup(f, nil)
 }
 
 // readBackupArgument reads the backup file given as a command's FILE argument. If the file is missing, the
@@ -149,7 +149,7 @@ func readBackupArgument(file string) (model.BackupContents, error) {
 	return found, err
 }
 
-func verifyCommand(a *cli.App) *cobra.Command {
+func verifyBackupCommand(a *cli.App) *cobra.Command {
 	return cli.Offline(cli.Leaf("verify FILE", "Verify a backup file offline", 1, 1, func(c *cobra.Command, args []string) error {
 		found, err := readBackupArgument(args[0])
 		if err != nil {

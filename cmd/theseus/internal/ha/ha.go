@@ -22,8 +22,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Command returns `theseus system ha`.
-func Command(a *cli.App) *cobra.Command {
+// HACommand returns `theseus system ha`.
+func HACommand(a *cli.App) *cobra.Command {
 	return cli.Group("ha", "Manage the members, the leader and the CA",
 		a.Reader("state", "Show the member's own role in the cluster", table.Record, "system/consensus/state"),
 		peersCommand(a),

@@ -66,7 +66,7 @@ func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []s
 		return err
 	}
 	if a.Lines() != a.Stdout {
-		if err := a.Show(c, raw, table.Of(jobs.Table)); err != nil {
+		if err := a.Show(c, raw, table.Of(jobs.JobTable)); err != nil {
 			return err
 		}
 	}

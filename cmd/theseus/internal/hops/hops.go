@@ -121,13 +121,13 @@ func (p Position) RaisesLimit(it catalog.Item, value string) (why string) {
 	return why
 }
 
-// ErrArrived is wrapped in Plan's error if the target version is already running.
+// ErrArrived is wrapped in PlanHops's error if the target version is already running.
 var ErrArrived = model.Problemf(model.Refused, "there is nothing to upgrade")
 
-// Plan returns the fewest hops from p to the target, and recommendations. Among equally short
+// PlanHops returns the fewest hops from p to the target, and recommendations. Among equally short
 // paths it prefers later versions. Every hop but the last is a stable item. items are sorted as
 // a catalog returns them.
-func Plan(p Position, target catalog.Item, items []catalog.Item) (path []Hop, warnings []string, err error) {
+func PlanHops(p Position, target catalog.Item, items []catalog.Item) (path []Hop, warnings []string, err error) {
 	switch {
 	case target.OfServices() && len(p.adopted(target)) == 0:
 		return nil, nil, model.Problemf(model.NotFound, "no host has adopted %s: run `theseus service adopt` on each host that runs it, and see `theseus service list`", target.Name)

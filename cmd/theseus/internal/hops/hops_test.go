@@ -53,7 +53,7 @@ func TestPlan(t *testing.T) {
 		"not adopted":         {hosts(), dbs, "no host has adopted db"},
 		"second service":      {Position{Services: map[string][]string{"db": {"1.0"}, "proxy": {"6.0"}}}, []catalog.Item{pair}, "proxy: 7.1 may only follow"},
 	} {
-		path, _, err := Plan(c.at, c.items[0], c.items)
+		path, _, err := PlanHops(c.at, c.items[0], c.items)
 		var got []string
 		for _, h := range path {
 			got = append(got, h.From+">"+h.Item.Version)
@@ -78,7 +78,7 @@ func TestHop_PointOfNoReturn(t *testing.T) {
 
 func TestPlan_HostOnOlderVersion(t *testing.T) {
 	items := []catalog.Item{db("1.7.0", "1.6.x"), db("1.6.1", "1.5.x"), db("1.5.0", "1.4.x")}
-	_, _, err := Plan(hosts("1.7.0", "1.5.0", "1.7.0"), items[0], items)
+	_, _, err := PlanHops(hosts("1.7.0", "1.5.0", "1.7.0"), items[0], items)
 	for _, want := range []string{"for n2 (1.5.0): db: 1.7.0 may only follow", "has 1.6.1", "would downgrade n1 (1.7.0), n3 (1.7.0)", "theseus service release db"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -148,8 +148,8 @@ func Barrier(stops []Stop, version string) string {
 	return ""
 }
 
-// Through returns the items with the stops added to their version rules, so that every path includes the stops.
-func Through(stops []Stop, items []catalog.Item) []catalog.Item {
+// WithStops returns the items with the stops added to their version rules, so that every path includes the stops.
+func WithStops(stops []Stop, items []catalog.Item) []catalog.Item {
 	items = slices.Clone(items)
 	for i, it := range items {
 		rules, barrier := it.Release(), Barrier(stops, it.Version)

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// release parses "1.1.0 form needs:size@1.0.5": a version, its migrations, and those that it requires.
-func release(text string) staging.Facts {
+// hopsRelease parses "1.1.0 form needs:size@1.0.5": a version, its migrations, and those that it requires.
+func hopsRelease(text string) staging.Facts {
 	words := strings.Fields(text)
 	facts := staging.Facts{Version: words[0], Rules: &model.Rules{Migrations: map[string]string{}}}
 	for _, word := range words[1:] {
@@ -52,15 +52,15 @@ func TestPlan_RequiredStops(t *testing.T) {
 		var versions []string
 		unstable := map[string]bool{}
 		for text := range strings.SplitSeq(c.catalog, ", ") {
-			r := release(strings.TrimPrefix(text, "~"))
+			r := hopsRelease(strings.TrimPrefix(text, "~"))
 			releases = append(releases, r)
 			if unstable[r.Version] = text[0] == '~'; !unstable[r.Version] {
 				versions = append(versions, r.Version)
 			}
 		}
 		from := versions[0]
-		items := Through(stopsAmong(withoutReplaced(releases, unstable), from), theseus(versions...))
-		path, _, err := Plan(Position{Theseus: from}, items[0], items)
+		items := WithStops(stopsAmong(withoutReplaced(releases, unstable), from), theseus(versions...))
+		path, _, err := PlanHops(Position{Theseus: from}, items[0], items)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s: %v, want %s", name, err, c.want)

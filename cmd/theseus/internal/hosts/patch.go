@@ -214,7 +214,7 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 	if info, err := os.Stat(file); err == nil && (info.IsDir() || strings.HasSuffix(file, ".deb")) {
 		return nil, model.Problemf(model.Refused, "%s is not a package: pack a directory of debs with `theseus package build --debs DIR --key KEY -o patches.zip`", file)
 	}
-	in, err := archive.Open(r.app, r.c, file)
+	in, err := archive.OpenFile(r.app, r.c, file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: expected a package of debs; to patch only some hosts, name them with --on", err)
 	}

@@ -205,7 +205,7 @@ func patchSchedule(window string, order model.HostRun, o client.RunOptions) mode
 		NoReboot: order.Reboot == model.RebootNever, RestartOthers: order.RestartOthers}
 	if o.Said() {
 		s.Options = &model.PatchOptions{}
-		optiontext.Respell(runoption.Of(&o), timetext.InHours).Fill(s.Options)
+		optiontext.RespellOptions(runoption.Of(&o), timetext.InHours).Fill(s.Options)
 	}
 	return s
 }
@@ -260,7 +260,7 @@ func nextPatch(s model.PatchScheduleStatus) string {
 func afterBake(s model.PatchScheduleStatus) string {
 	bake, noBake := timetext.Duration(cmp.Or(s.Options, &model.PatchOptions{}).Bake)
 	next, noNext := time.Parse(time.RFC3339, s.Next)
-	w, noWindow := window.Parse(s.Window)
+	w, noWindow := window.ParseWindow(s.Window)
 	if errors.Join(noBake, noNext, noWindow) != nil {
 		return ""
 	}

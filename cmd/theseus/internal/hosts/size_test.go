@@ -130,9 +130,9 @@ func TestFailedPatch_SaysCauseOnce(t *testing.T) {
 	cli.Report(&out, runs.FollowUpgrade(&cli.App{Stdout: &out, Stderr: &out}, c, api, []string{}))
 	wantScreen(t, out.String(), cause, "Error: The patch failed on n2", "n1 keeps the new version", "n3 not changed")
 
-	run := model.Run{ID: runID, Kind: "patch", Title: u.Hosts.Title(), Status: "failed", State: "failed", Open: true,
+	shown := model.Run{ID: runID, Kind: "patch", Title: u.Hosts.Title(), Status: "failed", State: "failed", Open: true,
 		Started: "2026-01-02T03:04:05Z", Detail: u.FinalState}
-	list := rendered(t, "table", runs.ListTable, []model.Run{run})
+	list := rendered(t, "table", runs.ListTable, []model.Run{shown})
 	wantScreen(t, list, shortID, cause)
 	if strings.Count(list, "\n") != 2 {
 		t.Errorf("a run takes more than a line:\n%s", list)
@@ -162,9 +162,9 @@ func undonePatch() client.Upgrade {
 func TestUndonePatch_SaysSo(t *testing.T) {
 	u := undonePatch()
 	var out strings.Builder
-	screen := live.Open(io.Discard, false, func() (int, int) { return 100, 24 })
+	screen := live.OpenScreen(io.Discard, false, func() (int, int) { return 100, 24 })
 	u.Status = "working" // an ended run has its summary in place of this table
-	screen.See(u, view{u}.Live().Wording, nil, nil)
+	screen.See(u, hostsView{u}.Live().Wording, nil, nil)
 	screen.Close(&out)
 	wantScreen(t, out.String(), "failed and undone")
 	list := json.RawMessage(`[{"Status":"failed","State":"failed","Open":true,"Undone":true},{"Status":"failed","State":"failed"}]`)

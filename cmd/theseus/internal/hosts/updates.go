@@ -31,7 +31,7 @@ a few of them. With PACKAGE, a binary or a source, or with -o wide, each has an 
 			if bare, _, hasVersion := strings.Cut(name, "="); hasVersion {
 				return cli.Usage(c, fmt.Errorf("give only the name, %.70q: the answer lists each version", bare))
 			}
-			if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
+			if err := withheld.CheckWithheld(model.PackageVersion{Package: name}); err != nil {
 				return cli.Usage(c, err)
 			}
 		}

@@ -21,22 +21,22 @@ func init() {
 		if u.Hosts == nil {
 			return nil
 		}
-		return view{u}
+		return hostsView{u}
 	})
 }
 
-// view is the runs.View of a patch, a reboot or an undo.
-type view struct{ run client.Upgrade }
+// hostsView is the runs.View of a patch, a reboot or an undo.
+type hostsView struct{ run client.Upgrade }
 
-func (v view) Traits() runs.Traits {
+func (v hostsView) Traits() runs.Traits {
 	return runs.Traits{Noun: v.run.Hosts.Noun(), Title: v.run.Hosts.Title()}
 }
 
-func (view) Title(r runview.Run) string {
+func (hostsView) Title(r runview.Run) string {
 	return strings.Join(append([]string{r.Hosts.Title()}, orderFlags(*r.Hosts)...), " ")
 }
 
-func (v view) WayBack() runs.WayBack {
+func (v hostsView) WayBack() runs.WayBack {
 	undoFailed := v.undoEnded(model.UndoFailed)
 	return runs.WayBack{
 		Undone: v.undoEnded(model.Undone) && !v.undoEnded("") && !undoFailed,
@@ -45,13 +45,13 @@ func (v view) WayBack() runs.WayBack {
 }
 
 // undoEnded reports whether the undo of a failed host has this result.
-func (v view) undoEnded(result model.UndoResult) bool {
+func (v hostsView) undoEnded(result model.UndoResult) bool {
 	return slices.ContainsFunc(v.run.Nodes, func(n client.Node) bool {
 		return model.Step(n.Step) == model.StepFailed && hostrun.UndoResult(n.Host) == result
 	})
 }
 
-func (view) WritePast(w io.Writer, p runs.HistoryEntry) {
+func (hostsView) WritePast(w io.Writer, p runs.HistoryEntry) {
 	var rows []hostRow
 	for _, m := range p.Members {
 		rows = append(rows, hostRow{m.Name, m.Step, m.Reason, m.Host})
@@ -59,7 +59,7 @@ func (view) WritePast(w io.Writer, p runs.HistoryEntry) {
 	hostRows(w, *p.Hosts, rows, false, p.Final)
 }
 
-func (view) WriteReceipt(w io.Writer, r model.Receipt) {
+func (hostsView) WriteReceipt(w io.Writer, r model.Receipt) {
 	var rows []hostRow
 	for _, m := range r.Members {
 		rows = append(rows, hostRow{name: m.Name, step: string(m.Step), work: m.Host})
@@ -74,9 +74,9 @@ func rowsOf(r runview.Run) (rows []hostRow) {
 	return rows
 }
 
-func (view) WriteMembers(w io.Writer, r runview.Run) { hostTable(w, *r.Hosts, rowsOf(r), false) }
+func (hostsView) WriteMembers(w io.Writer, r runview.Run) { hostTable(w, *r.Hosts, rowsOf(r), false) }
 
-func (view) WriteChanges(w io.Writer, r runview.Run) {
+func (hostsView) WriteChanges(w io.Writer, r runview.Run) {
 	rows := rowsOf(r)
 	hasPackages := func(row hostRow) bool { return row.work != nil && len(row.work.Packages) > 0 }
 	if !slices.ContainsFunc(rows, hasPackages) {
@@ -136,7 +136,7 @@ func ownReboot(u client.Upgrade) (row client.Node, found bool) {
 }
 
 // Live announces the reboot of this command's host, which may close the terminal before the command can say anything.
-func (v view) Live() runs.Live {
+func (v hostsView) Live() runs.Live {
 	u := v.run
 	words := live.Wording{Title: u.Hosts.Title(), Member: "HOST", Step: map[string]string{}, Work: map[string]string{}}
 	for _, n := range u.Nodes {

@@ -83,5 +83,5 @@ func parsePackageVersion(arg string) (model.PackageVersion, error) {
 	if hasVersion && version == "" { // as from an unset variable
 		return one, fmt.Errorf("%.70q has no version after the =: add it, or leave the = out for all versions", arg)
 	}
-	return one, withheld.Check(one)
+	return one, withheld.CheckWithheld(one)
 }

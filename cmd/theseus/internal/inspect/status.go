@@ -145,13 +145,13 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	}
 	o.Staging = up.Staging
 	o.run = up
-	view, err := runview.Decode(up.Raw)
+	shown, err := runview.Decode(up.Raw)
 	if err != nil {
 		return o, err
 	}
-	o.summary = runview.Summarize(view)
-	o.causes = view.AllCauses()
-	o.eventful = view.Ended() || len(o.causes) > 0
+	o.summary = runview.Summarize(shown)
+	o.causes = shown.AllCauses()
+	o.eventful = shown.Ended() || len(o.causes) > 0
 	o.count(peers, up.Nodes)
 	if up.ID != "" { // an older release has only that run
 		all, err := api.Runs(c.Context(), false)

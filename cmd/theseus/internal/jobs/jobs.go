@@ -17,12 +17,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Command returns `theseus jobs`.
-func Command(a *cli.App) *cobra.Command {
+// JobsCommand returns `theseus jobs`.
+func JobsCommand(a *cli.App) *cobra.Command {
 	return cli.Group("jobs", "Manage jobs: tasks that the leader runs once for the cluster",
 		a.Reader("list", "List the jobs, newest first", table.Of(jobsTable), "jobs"),
 		cli.Leaf("show ID", "Show one job", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.Read(c, table.Of(Table), client.Path("jobs", args[0]))
+			return a.Read(c, table.Of(JobTable), client.Path("jobs", args[0]))
 		}),
 		logCommand(a), runCommand(a),
 		steerCommand(a, "pause", "Pause a migration at its next checkpoint"),
@@ -54,7 +54,7 @@ func runCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if !*follow {
-				return a.ShowChanged(c, raw, table.Of(Table))
+				return a.ShowChanged(c, raw, table.Of(JobTable))
 			}
 			j, err := table.Decode[model.Job](raw)
 			if err != nil {
@@ -91,7 +91,7 @@ func steerJob(a *cli.App, c *cobra.Command, id, how string, body any) error {
 		if _, err := api.Write(c.Context(), "POST", client.Path("jobs", id, how), body, &raw); err != nil {
 			return err
 		}
-		return a.ShowChanged(c, raw, table.Of(Table))
+		return a.ShowChanged(c, raw, table.Of(JobTable))
 	})
 }
 
@@ -159,8 +159,8 @@ func jobProgress(j model.Job) string {
 	return fmt.Sprintf("%d of %d", j.Done, j.Total)
 }
 
-// Table renders one job.
-func Table(w io.Writer, j model.Job) {
+// JobTable renders one job.
+func JobTable(w io.Writer, j model.Job) {
 	table.Row(w, "id", j.ID)
 	table.Row(w, "action", j.Action)
 	table.Row(w, "state", jobState(j))

@@ -20,8 +20,8 @@ import (
 
 const route = "notifications"
 
-// Command returns `theseus notify`.
-func Command(a *cli.App) *cobra.Command {
+// NotifyCommand returns `theseus notify`.
+func NotifyCommand(a *cli.App) *cobra.Command {
 	return cli.Group("notify", "Manage notifications about upgrades and troubles",
 		a.Reader("list", "List the receivers and their delivery status", table.Of(receiverList), route),
 		setCommand(a),

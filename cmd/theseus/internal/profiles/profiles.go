@@ -23,8 +23,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Command returns `theseus profiles`, whose arguments follow the syntax of Digital Rebar's client.
-func Command(a *cli.App) *cobra.Command {
+// ProfilesCommand returns `theseus profiles`, whose arguments follow the syntax of Digital Rebar's client.
+func ProfilesCommand(a *cli.App) *cobra.Command {
 	does := func(do func(*cli.App, *cobra.Command, []string) error) func(*cobra.Command, []string) error {
 		return func(c *cobra.Command, args []string) error { return do(a, c, args) }
 	}

@@ -107,7 +107,7 @@ func checkedValues(f *pflag.FlagSet, options []runoption.Option) (runoption.Valu
 			if o.Type == runoption.Duration {
 				text = timetext.InHours(text)
 			}
-			if err := optiontext.Check(o, text); err != nil {
+			if err := optiontext.CheckOption(o, text); err != nil {
 				return nil, fmt.Errorf("--%s %w", o.Flag, err)
 			}
 			values[o.Name] = []string{text}

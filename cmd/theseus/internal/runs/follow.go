@@ -104,7 +104,7 @@ func Watch(a *cli.App, c *cobra.Command, api *client.Client, printed []string) (
 	lines := a.Lines()
 	s := &transcriptPrinter{lines: lines, status: a.Stderr, printed: printed, whole: a.Asked() == "wide"}
 	if a.OutTerminal && a.ErrTerminal {
-		s.screen = live.Open(a.Stderr, a.Colour(), a.Size)
+		s.screen = live.OpenScreen(a.Stderr, a.Colour(), a.Size)
 	}
 	last, err := client.Follower{
 		Client: api, Every: 500 * time.Millisecond, Silence: OutageTimeout, See: s.see, Lost: s.lost, Staging: s.staging,

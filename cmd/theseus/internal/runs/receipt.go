@@ -87,7 +87,7 @@ func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) er
 	verdict := "verified: the cluster has signed this receipt"
 	if unknown := new(receiptfile.UnknownCAError); errors.As(err, &unknown) {
 		if ca, lack := keptCA(c.Context(), api, of.ID); lack == nil {
-			r, err = receiptfile.Verify(signed, ca)
+			r, err = receiptfile.VerifyReceipt(signed, ca)
 			verdict = "verified with an earlier CA, which the cluster has kept: `theseus system upgrade receipt " + of.ID + " --pem` prints it"
 		}
 	}
@@ -151,7 +151,7 @@ func readReceipt(ctx context.Context, api *client.Client, id string) (signed mod
 	for _, ca := range cas {
 		pem.WriteString(ca.Certificate)
 	}
-	r, err = receiptfile.Verify(signed, []byte(pem.String()))
+	r, err = receiptfile.VerifyReceipt(signed, []byte(pem.String()))
 	if unknown := new(receiptfile.UnknownCAError); errors.As(err, &unknown) {
 		err = fmt.Errorf("%w; if the CA was replaced since, verify it with --file and the CA certificate in use at that time", err)
 	}
@@ -179,17 +179,17 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 		if err != nil {
 			return fmt.Errorf("read the receipt: %w", err)
 		}
-		signed, err := receiptfile.Read(raw)
+		signed, err := receiptfile.ReadReceipt(raw)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		r, err := receiptfile.Verify(signed, cas)
+		r, err := receiptfile.VerifyReceipt(signed, cas)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		all, by[receiptfile.Digest(signed)] = append(all, r), r
+		all, by[receiptfile.ReceiptDigest(signed)] = append(all, r), r
 	}
-	linked, err := receiptfile.Chain(by)
+	linked, err := receiptfile.CheckReceiptChain(by)
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func picture(t *testing.T, file, at string) (drawn string) {
 	}
 	synctest.Test(t, func(t *testing.T) { // the fake clock stands still while the frame is drawn
 		var out bytes.Buffer
-		s := &transcriptPrinter{screen: live.Open(&out, false, func() (int, int) { return 80, 24 }), printed: []string{}}
+		s := &transcriptPrinter{screen: live.OpenScreen(&out, false, func() (int, int) { return 80, 24 }), printed: []string{}}
 		profile.Params.Raw = raw
 		profile.Params.Ahead = time.Until(then)
 		s.see(profile.Params)
@@ -97,7 +97,7 @@ func TestScreen_RunOfHostsThatHasCompleted(t *testing.T) {
 		{"an upgrade", client.Upgrade{Completed: true}, true},
 	} {
 		var out strings.Builder
-		s := &transcriptPrinter{screen: live.Open(io.Discard, false, func() (int, int) { return 80, 24 })}
+		s := &transcriptPrinter{screen: live.OpenScreen(io.Discard, false, func() (int, int) { return 80, 24 })}
 		c.run.Transcript = []string{"2026-01-01T00:00:00Z n1: draining"}
 		s.see(withRaw(t, c.run))
 		s.screen.Close(&out)

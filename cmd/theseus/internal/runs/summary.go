@@ -172,7 +172,7 @@ func (s screen) writeRun(w io.Writer) {
 
 // optionFlags returns the flags that give the options of a run, beginning with its selection.
 func optionFlags(r runview.Run) []string {
-	flags := optiontext.Flags(runoption.Of(&model.Options{More: r.Selection}))
+	flags := optiontext.OptionFlags(runoption.Of(&model.Options{More: r.Selection}))
 	return append(flags, r.Flags...)
 }
 

@@ -14,7 +14,7 @@ import (
 // InZone normalizes the windows in text. Windows without a time zone get this machine's zone, since the
 // members may be in another.
 func InZone(text string, zone func() (string, bool)) (string, error) {
-	text, err := timetext.Window(text)
+	text, err := timetext.NormalWindow(text)
 	if err != nil {
 		return "", fmt.Errorf("window: %w", err)
 	}

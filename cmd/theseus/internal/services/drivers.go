@@ -42,12 +42,12 @@ var Drivers = []driver.Driver{
 
 // RunningServices returns a manifest for each unit of this host that runs a service of a recipe. A unit other than
 // the recipe's own gives its name to the service, so that a host can have several.
-func RunningServices(recipe string, units []recipes.Launch) (running []manifest.Service, err error) {
-	text, err := recipes.Text(recipe)
+func RunningServices(name string, units []recipes.Launch) (running []manifest.Service, err error) {
+	text, err := recipes.Text(name)
 	if err != nil {
 		return nil, err
 	}
-	shipped, err := manifest.ParseForRegistration(text, recipe, nil)
+	shipped, err := manifest.ParseForRegistration(text, name, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -67,9 +67,9 @@ func RunningServices(recipe string, units []recipes.Launch) (running []manifest.
 }
 
 // servicesToRegister is RunningServices with the field needs. It reads the services' files, so the root helper must not call it.
-func servicesToRegister(recipe string, units []recipes.Launch) ([]manifest.Service, error) {
-	all, err := RunningServices(recipe, units)
-	needs := driverOf(manifest.Service{Name: recipe}).Needs
+func servicesToRegister(name string, units []recipes.Launch) ([]manifest.Service, error) {
+	all, err := RunningServices(name, units)
+	needs := driverOf(manifest.Service{Name: name}).Needs
 	if err != nil || needs == nil {
 		return all, err
 	}

@@ -129,7 +129,7 @@ func hostsTable(w io.Writer, s model.Service) {
 		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader),
 			cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
 	}
-	for _, line := range clientcheck.Few(clientcheck.MergeNotes(notes)) {
+	for _, line := range clientcheck.FewNotes(clientcheck.MergeNotes(notes)) {
 		table.Row(w, "note: "+s.Name+" "+line)
 	}
 	for _, fault := range OwnTestFaults(s) {

@@ -16,13 +16,13 @@ func restartCommand(a *cli.App) *cobra.Command {
 Each host goes through the steps of an upgrade with its current files: check, drain, hand-over,
 restart, probation. The first failure stops it. There is no soak unless --soak asks for one.
 theseus run shows, pauses, resumes and stops it.`
-	run, wait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
+	flags, wait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
 	for _, ofMigrations := range []string{"mode", "stall", "throttle"} {
 		c.Flags().Lookup(ofMigrations).Hidden = true
 	}
 	c.Flags().Lookup("soak").Usage, c.Flags().Lookup("soak").DefValue = "how long to watch the service's health at the end", "0s"
 	c.RunE = func(c *cobra.Command, args []string) error {
-		o, err := run(c)
+		o, err := flags(c)
 		if err != nil {
 			return err
 		}

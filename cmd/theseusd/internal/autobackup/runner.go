@@ -22,24 +22,24 @@ const (
 	pruneRetry   = time.Minute
 )
 
-// Cluster is the Runner's interface to the cluster.
-type Cluster interface {
+// ScheduleCluster is the Scheduler's interface to the cluster.
+type ScheduleCluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Files makes and removes this member's scheduled backups; see backup.Keeper.
-type Files interface {
+// ScheduleFiles makes and removes this member's scheduled backups; see backup.Keeper.
+type ScheduleFiles interface {
 	MakeScheduled(ctx context.Context) (model.Backup, error)
 	PruneScheduled() error
 }
 
-// Runner follows the schedule on one member.
-type Runner struct {
+// Scheduler follows the schedule on one member.
+type Scheduler struct {
 	Name    string // of this member
 	Records ledger.Records
-	Cluster Cluster
-	Files   Files
+	Cluster ScheduleCluster
+	Files   ScheduleFiles
 	Log     *slog.Logger
 
 	pruned     string    // the last good backup when the files were last pruned
@@ -48,12 +48,12 @@ type Runner struct {
 
 // Run runs until ctx is done. It makes the backups that are due while this member is the leader, and removes
 // this member's expired backups.
-func (r *Runner) Run(ctx context.Context) error {
+func (r *Scheduler) Run(ctx context.Context) error {
 	return jobs.Poll(ctx, time.Second, r.Log, "could not run the backup schedule; trying again",
 		func(ctx context.Context) error { return r.pass(ctx, time.Now()) })
 }
 
-func (r *Runner) pass(ctx context.Context, now time.Time) error {
+func (r *Scheduler) pass(ctx context.Context, now time.Time) error {
 	leading := r.Cluster.Leading() // check leadership before reading the record: by then a leader has applied the previous leader's results
 	record, err := fsm.Read(r.Records, (*fsm.View).ScheduledBackups)
 	if err != nil {
@@ -66,7 +66,7 @@ func (r *Runner) pass(ctx context.Context, now time.Time) error {
 	return errors.Join(err, r.attempt(ctx, record, now))
 }
 
-func (r *Runner) prune(record fsm.ScheduledBackups, now time.Time) error {
+func (r *Scheduler) prune(record fsm.ScheduledBackups, now time.Time) error {
 	if record.Last == nil || record.Last.Name == r.pruned || now.Before(r.pruneAfter) {
 		return nil
 	}
@@ -80,7 +80,7 @@ func (r *Runner) prune(record fsm.ScheduledBackups, now time.Time) error {
 
 // attempt makes a backup if one is due, and records the result. If the result cannot be recorded, the backup
 // stays due, and retention later removes the unrecorded file.
-func (r *Runner) attempt(ctx context.Context, record fsm.ScheduledBackups, now time.Time) error {
+func (r *Scheduler) attempt(ctx context.Context, record fsm.ScheduledBackups, now time.Time) error {
 	next, err := backupschedule.NextAttempt(record, now)
 	if err != nil || now.Before(next) {
 		return err

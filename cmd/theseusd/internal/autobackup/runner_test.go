@@ -18,7 +18,7 @@ import (
 type fixture struct {
 	*testrecords.Records
 	t        *testing.T
-	runner   *Runner
+	runner   *Scheduler
 	follower bool
 	diskErr  error
 	attempts []string // their times of day
@@ -34,7 +34,7 @@ func newFixture(t *testing.T, s model.BackupSchedule) *fixture {
 }
 
 func (f *fixture) restart() {
-	f.runner = &Runner{Name: "n1", Records: f, Cluster: f, Files: f, Log: slog.New(slog.DiscardHandler)}
+	f.runner = &Scheduler{Name: "n1", Records: f, Cluster: f, Files: f, Log: slog.New(slog.DiscardHandler)}
 }
 
 func (f *fixture) Leading() bool { return !f.follower }
@@ -93,7 +93,7 @@ func TestRunner_RetriesAndReportsFailedBackup(t *testing.T) {
 	f.run(time.Minute, time.Second, "12:00:00")
 	f.diskErr = errors.New("disk full")
 	f.run(time.Minute, time.Second, "12:01:00 12:01:10 12:01:30")
-	issues := testrecords.Read(f.Records, backupschedule.Issues)
+	issues := testrecords.Read(f.Records, backupschedule.ScheduleIssues)
 	if len(issues) != 1 || !strings.Contains(issues[0], "failed on n1 (3 attempts since 2026-03-02T12:01:00") || !strings.Contains(issues[0], "disk full") {
 		t.Errorf("issues: %q", issues)
 	}
@@ -103,7 +103,7 @@ func TestRunner_RetriesAndReportsFailedBackup(t *testing.T) {
 	f.restart()
 	f.diskErr = nil
 	f.run(time.Hour, time.Second, "12:02:10")
-	if issues := testrecords.Read(f.Records, backupschedule.Issues); len(issues) > 0 {
+	if issues := testrecords.Read(f.Records, backupschedule.ScheduleIssues); len(issues) > 0 {
 		t.Errorf("issues after a good backup: %q", issues)
 	}
 }

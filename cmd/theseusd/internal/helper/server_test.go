@@ -246,7 +246,7 @@ func TestSwitch_CallerDisconnects(t *testing.T) {
 
 func TestKeys_ListRevokesKeyWithoutInstall(t *testing.T) {
 	f := start(t, true, os.Geteuid())
-	text := must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.newKey().Public()}}}.Text())
+	text := must(keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.newKey().Public()}}}.Text())
 	q := request(rootcall.OpKeys)
 	q.Lists = []model.KeyList{{List: text, Signatures: string(f.key.SignDocument([]byte(text), "keys"))}}
 	if a := f.call(q); a.Error != "" {

@@ -23,8 +23,8 @@ const (
 	sendLimit  = 5 * time.Second
 )
 
-// Config configures an Exporter.
-type Config struct {
+// ExporterConfig configures an Exporter.
+type ExporterConfig struct {
 	URL    string      // of the collector
 	Header http.Header // for the collector, such as a token
 	// Process holds the OpenTelemetry resource attributes.
@@ -34,7 +34,7 @@ type Config struct {
 
 // Exporter sends spans in batches.
 type Exporter struct {
-	Config
+	ExporterConfig
 	client  *http.Client
 	spans   chan trace.Span
 	flushes chan chan struct{}
@@ -42,10 +42,10 @@ type Exporter struct {
 	dropped int64        // counted since the last successful export
 }
 
-// New returns an Exporter. The caller must call Run.
-func New(c Config) *Exporter {
+// NewExporter returns an Exporter. The caller must call Run.
+func NewExporter(c ExporterConfig) *Exporter {
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // follow no redirect: the headers are for this collector only
-	return &Exporter{Config: c, client: &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone(), CheckRedirect: stay},
+	return &Exporter{ExporterConfig: c, client: &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone(), CheckRedirect: stay},
 		spans: make(chan trace.Span, queueSpans), flushes: make(chan chan struct{})}
 }
 

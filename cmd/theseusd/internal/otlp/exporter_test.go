@@ -24,7 +24,7 @@ func run(t *testing.T, collector http.HandlerFunc) (x *Exporter, log *bytes.Buff
 	s := httptest.NewServer(collector)
 	t.Cleanup(s.Close)
 	log = &bytes.Buffer{}
-	x = New(Config{URL: s.URL + "/v1/traces?key=secret", Header: http.Header{"Authorization": {"Bearer secret"}}, Log: slog.New(slog.NewTextHandler(log, nil)),
+	x = NewExporter(ExporterConfig{URL: s.URL + "/v1/traces?key=secret", Header: http.Header{"Authorization": {"Bearer secret"}}, Log: slog.New(slog.NewTextHandler(log, nil)),
 		Process: []trace.Attribute{{Key: "service.name", Value: "theseusd"}}})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})

@@ -20,8 +20,8 @@ const (
 	replaced = "Debian's unrelated package theseus has replaced Theseus on this host, so the member will not start again: " + remedy
 )
 
-// Watch rereads dpkg's package list whenever it changes.
-type Watch struct {
+// ownDebWatch rereads dpkg's package list whenever it changes.
+type ownDebWatch struct {
 	Root string // the host's root directory; "" is the real one
 	Log  *slog.Logger
 
@@ -31,7 +31,7 @@ type Watch struct {
 }
 
 // Issues returns the present warning, if any, and logs each new one.
-func (w *Watch) Issues() []string {
+func (w *ownDebWatch) Issues() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	path := w.Root + "/var/lib/dpkg/status"
@@ -46,7 +46,7 @@ func (w *Watch) Issues() []string {
 	return w.issues
 }
 
-func (w *Watch) update(path string) {
+func (w *ownDebWatch) update(path string) {
 	status, err := os.ReadFile(path)
 	if err != nil {
 		w.Log.Warn("cannot tell whether apt can replace Theseus", "error", err)

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
-func write(t *testing.T, path, text string) {
+func owndebWrite(t *testing.T, path, text string) {
 	t.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
 		t.Fatal(err)
@@ -24,28 +24,28 @@ func write(t *testing.T, path, text string) {
 
 const settings = "Conffiles:\n /etc/theseus/config.yaml 0123456789abcdef0123456789abcdef"
 
-func entry(status, version, more string) string {
+func owndebEntry(status, version, more string) string {
 	return fmt.Sprintf("Package: theseus\nStatus: %s\nArchitecture: all\nVersion: %s\n%s\n\n", status, version, more)
 }
 
 func TestWatch_ReportsWhenAptCouldReplaceTheseus(t *testing.T) {
 	const installed, other = "install ok installed", "Package: zsh\nStatus: install ok installed\nVersion: 5.9-4\n\n"
 	var log bytes.Buffer
-	w := Watch{Root: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}
+	w := ownDebWatch{Root: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}
 	if got := w.Issues(); got != nil {
 		t.Errorf("without dpkg: %q", got)
 	}
 	for _, c := range []struct{ name, entry, want string }{
 		{"no package", "", ""},
-		{"without an epoch", entry(installed, "1.3.0-1", settings), exposed},
-		{"replaced", entry(installed, "3.3.0-14", settings+" obsolete"), replaced},
-		{"with an epoch", entry(installed, "1:1.4.0-1", settings), ""},
-		{"downgraded", entry(installed, "1.3.0-1", settings+"\n /etc/apt/preferences.d/theseus 0123 obsolete"), ""},
-		{"held", entry("hold ok installed", "1.3.0-1", settings), ""},
-		{"removed", entry("deinstall ok config-files", "1.3.0-1", settings), ""},
-		{"only Debian's", entry(installed, "3.3.0-14", "Section: science"), ""},
+		{"without an epoch", owndebEntry(installed, "1.3.0-1", settings), exposed},
+		{"replaced", owndebEntry(installed, "3.3.0-14", settings+" obsolete"), replaced},
+		{"with an epoch", owndebEntry(installed, "1:1.4.0-1", settings), ""},
+		{"downgraded", owndebEntry(installed, "1.3.0-1", settings+"\n /etc/apt/preferences.d/theseus 0123 obsolete"), ""},
+		{"held", owndebEntry("hold ok installed", "1.3.0-1", settings), ""},
+		{"removed", owndebEntry("deinstall ok config-files", "1.3.0-1", settings), ""},
+		{"only Debian's", owndebEntry(installed, "3.3.0-14", "Section: science"), ""},
 	} {
-		write(t, w.Root+"/var/lib/dpkg/status", c.entry+other)
+		owndebWrite(t, w.Root+"/var/lib/dpkg/status", c.entry+other)
 		w.Issues()
 		if got := strings.Join(w.Issues(), ""); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
@@ -65,24 +65,24 @@ func TestDeb_AptKeepsOurPackage(t *testing.T) {
 	if err := errors.Join(err, pinErr); err != nil || epoch == nil {
 		t.Fatalf("the deb needs an epoch and a pin: %v", err)
 	}
-	ours := entry("install ok installed", string(epoch[1])+":1.4.0-1", "Section: admin")
+	ours := owndebEntry("install ok installed", string(epoch[1])+":1.4.0-1", "Section: admin")
 	for _, c := range []struct {
 		name, status, pin, origin, offered string
 		installs                           bool
 	}{
-		{"neither", entry("install ok installed", "1.3.0-1", "Section: admin"), "", "Debian", "3.3.0-14", true},
+		{"neither", owndebEntry("install ok installed", "1.3.0-1", "Section: admin"), "", "Debian", "3.3.0-14", true},
 		{"epoch", ours, "", "Debian", "3.3.0-14", false},
 		{"pin after a removal", "", string(pin), "mirror", "3.3.0-14", false},
 		{"pin against an epoch", ours, string(pin), "Debian", "2:3.3.0-14", false},
 		{"own repository", ours, string(pin), "mirror", "1:1.5.0-1", true},
 	} {
 		root := t.TempDir()
-		write(t, root+"/apt.conf", fmt.Sprintf("Dir %q; Dir::State::status %q; Dir::Cache \"\";\n", root, root+"/status"))
-		write(t, root+"/status", c.status)
-		write(t, root+"/etc/apt/preferences.d/theseus", c.pin)
-		write(t, root+"/etc/apt/sources.list", "deb [trusted=yes] file:/repo ./\n")
-		write(t, root+"/var/lib/apt/lists/_repo_._Release", "Origin: "+c.origin+"\n")
-		write(t, root+"/var/lib/apt/lists/_repo_._Packages", "Package: theseus\nArchitecture: all\nVersion: "+c.offered+"\nFilename: theseus.deb\nSize: 1\n\n")
+		owndebWrite(t, root+"/apt.conf", fmt.Sprintf("Dir %q; Dir::State::status %q; Dir::Cache \"\";\n", root, root+"/status"))
+		owndebWrite(t, root+"/status", c.status)
+		owndebWrite(t, root+"/etc/apt/preferences.d/theseus", c.pin)
+		owndebWrite(t, root+"/etc/apt/sources.list", "deb [trusted=yes] file:/repo ./\n")
+		owndebWrite(t, root+"/var/lib/apt/lists/_repo_._Release", "Origin: "+c.origin+"\n")
+		owndebWrite(t, root+"/var/lib/apt/lists/_repo_._Packages", "Package: theseus\nArchitecture: all\nVersion: "+c.offered+"\nFilename: theseus.deb\nSize: 1\n\n")
 		needs.Program(t, "apt-get")
 		apt := exec.Command("apt-get", "--simulate", "install", "theseus")
 		apt.Env = append(os.Environ(), "LC_ALL=C", "APT_CONFIG="+root+"/apt.conf")

@@ -12,7 +12,7 @@ const callLimit = 5
 
 // addCalls adds the reasons why patching needs a person to a survey. An announced call that is absent counts as good, and not as
 // gone, so that a brief gap does not open it twice.
-func addCalls(seen map[subject]condition, open []model.Trouble, calls []model.OperatorCall) {
+func addCalls(seen map[troubleSubject]condition, open []model.Trouble, calls []model.OperatorCall) {
 	for _, one := range open {
 		if one.Call != "" {
 			seen[subjectOf(one, "")] = condition{state: good}
@@ -20,7 +20,7 @@ func addCalls(seen map[subject]condition, open []model.Trouble, calls []model.Op
 	}
 	var rest []string
 	for i, call := range calls {
-		s := subject{kind: model.NoticePatchNeedsOperator, call: call.Key}
+		s := troubleSubject{kind: model.NoticePatchNeedsOperator, call: call.Key}
 		if _, announced := seen[s]; announced || i < callLimit {
 			seen[s] = condition{state: bad, call: call}
 		} else {
@@ -31,7 +31,7 @@ func addCalls(seen map[subject]condition, open []model.Trouble, calls []model.Op
 		more := model.OperatorCall{Key: "more", Cause: "patching also needs you for " + natural.List(rest, callLimit),
 			Command: "theseus status"}
 		more.Text = more.Cause + ". Run `" + more.Command + "`"
-		seen[subject{kind: model.NoticePatchNeedsOperator, call: more.Key}] = condition{state: bad, call: more}
+		seen[troubleSubject{kind: model.NoticePatchNeedsOperator, call: more.Key}] = condition{state: bad, call: more}
 	}
 }
 

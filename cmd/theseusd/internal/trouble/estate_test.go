@@ -21,7 +21,7 @@ func TestSurvey_FailingUnprepare(t *testing.T) {
 		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Services: []model.Instance{{Service: "db", Healthy: true}}}},
 			Preparations: []model.Preparation{{Service: "db", Member: "n1", Step: model.PreparationUndoing, Failure: failure}}}
 		all := survey(p, []model.Peer{{ConsensusID: "n1"}}, false, nil)
-		if got := all[subject{kind: model.NoticeServiceDrift, service: "db", member: "n1"}]; got.state != want {
+		if got := all[troubleSubject{kind: model.NoticeServiceDrift, service: "db", member: "n1"}]; got.state != want {
 			t.Errorf("with the failure %q: %+v", failure, got)
 		}
 	}

@@ -36,7 +36,7 @@ func wordsFor(kind, service string) words {
 }
 
 // opening returns a new trouble for subjects of the same kind and service, and the message that announces it.
-func opening(cluster string, subjects []subject, seen map[subject]condition, now time.Time) (model.Trouble, model.Notice) {
+func opening(cluster string, subjects []troubleSubject, seen map[troubleSubject]condition, now time.Time) (model.Trouble, model.Notice) {
 	first := subjects[0]
 	if first.call != "" {
 		return callOpening(cluster, seen[first].call, now)
@@ -64,7 +64,7 @@ func opening(cluster string, subjects []subject, seen map[subject]condition, now
 }
 
 // ending returns the message for a trouble that has ended.
-func ending(cluster string, one model.Trouble, seen map[subject]condition) model.Notice {
+func ending(cluster string, one model.Trouble, seen map[troubleSubject]condition) model.Notice {
 	w := wordsFor(one.Type, one.Service)
 	var parts []string
 	for _, how := range []struct{ ended, text string }{

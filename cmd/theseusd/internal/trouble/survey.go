@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// subject identifies one possible fault: its kind, and the member or service that it affects.
-type subject struct {
+// troubleSubject identifies one possible fault: its kind, and the member or service that it affects.
+type troubleSubject struct {
 	kind    string // the type of the message that announces it
 	service string
 	member  string // ID; "" for the backup schedule and for a call
@@ -36,8 +36,8 @@ type condition struct {
 }
 
 // survey returns the condition of every subject.
-func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model.BackupFailure) map[subject]condition {
-	all, turns, answers := map[subject]condition{}, turnsIn(p), map[string]model.Peer{}
+func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model.BackupFailure) map[troubleSubject]condition {
+	all, turns, answers := map[troubleSubject]condition{}, turnsIn(p), map[string]model.Peer{}
 	for _, peer := range peers {
 		answers[peer.ConsensusID] = peer
 	}
@@ -49,7 +49,7 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 			} else if known {
 				c.state = good
 			}
-			all[subject{kind: kind, service: service, member: id}] = c
+			all[troubleSubject{kind: kind, service: service, member: id}] = c
 		}
 		peer, asked := answers[id]
 		judged := asked && !turns[turn{member: id}]
@@ -66,9 +66,9 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 		}
 	}
 	if failure != nil {
-		all[subject{kind: model.NoticeBackupFailed}] = condition{state: bad, reason: fmt.Sprintf("on %s: %s", failure.Member, failure.Error)}
+		all[troubleSubject{kind: model.NoticeBackupFailed}] = condition{state: bad, reason: fmt.Sprintf("on %s: %s", failure.Member, failure.Error)}
 	} else if scheduled {
-		all[subject{kind: model.NoticeBackupFailed}] = condition{state: good}
+		all[troubleSubject{kind: model.NoticeBackupFailed}] = condition{state: good}
 	}
 	return all
 }

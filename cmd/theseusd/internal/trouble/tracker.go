@@ -21,15 +21,15 @@ const (
 // periods. That delays a message, but never loses or repeats it.
 type tracker struct {
 	grace   time.Duration
-	failing map[subject]time.Duration // not announced yet: unhealthy time minus healthy time
-	well    map[subject]time.Duration // announced: continuous healthy time
+	failing map[troubleSubject]time.Duration // not announced yet: unhealthy time minus healthy time
+	well    map[troubleSubject]time.Duration // announced: continuous healthy time
 }
 
 func newTracker(grace time.Duration) *tracker { return &tracker{grace: grace} }
 
 // step processes a survey; elapsed is the time since the previous one. It returns the open troubles to
 // record, and the messages about the change. If they are not recorded, the next step returns them again.
-func (t *tracker) step(cluster string, open []model.Trouble, seen map[subject]condition, elapsed time.Duration, now time.Time) (next []model.Trouble, notices []model.Notice) {
+func (t *tracker) step(cluster string, open []model.Trouble, seen map[troubleSubject]condition, elapsed time.Duration, now time.Time) (next []model.Trouble, notices []model.Notice) {
 	t.count(open, seen, elapsed)
 	for _, one := range open {
 		one.Hosts = slices.Clone(one.Hosts)
@@ -57,8 +57,8 @@ func (t *tracker) step(cluster string, open []model.Trouble, seen map[subject]co
 
 // count advances the grace periods. Healthy time reduces a subject's unhealthy time without resetting it, so
 // a crash loop is announced too.
-func (t *tracker) count(open []model.Trouble, seen map[subject]condition, elapsed time.Duration) {
-	announced := map[subject]bool{}
+func (t *tracker) count(open []model.Trouble, seen map[troubleSubject]condition, elapsed time.Duration) {
+	announced := map[troubleSubject]bool{}
 	for _, one := range open {
 		if len(one.Hosts) == 0 {
 			announced[subjectOf(one, "")] = true
@@ -69,8 +69,8 @@ func (t *tracker) count(open []model.Trouble, seen map[subject]condition, elapse
 			}
 		}
 	}
-	failing, well := map[subject]time.Duration{}, map[subject]time.Duration{}
-	advance := func(before, after map[subject]time.Duration, s subject) {
+	failing, well := map[troubleSubject]time.Duration{}, map[troubleSubject]time.Duration{}
+	advance := func(before, after map[troubleSubject]time.Duration, s troubleSubject) {
 		if d, counting := before[s]; counting {
 			after[s] = d + elapsed
 		} else {
@@ -90,8 +90,8 @@ func (t *tracker) count(open []model.Trouble, seen map[subject]condition, elapse
 	t.failing, t.well = failing, well
 }
 
-func subjectOf(one model.Trouble, member string) subject {
-	return subject{one.Type, one.Service, member, one.Call}
+func subjectOf(one model.Trouble, member string) troubleSubject {
+	return troubleSubject{one.Type, one.Service, member, one.Call}
 }
 
 // The ways in which a trouble can end for one host.
@@ -102,7 +102,7 @@ const (
 )
 
 // settle marks the hosts of a trouble that are no longer affected, and reports whether it is over.
-func (t *tracker) settle(one *model.Trouble, seen map[subject]condition) (over bool) {
+func (t *tracker) settle(one *model.Trouble, seen map[troubleSubject]condition) (over bool) {
 	if len(one.Hosts) == 0 {
 		s := subjectOf(*one, "")
 		return seen[s].state == gone || t.well[s] >= t.grace
@@ -112,7 +112,7 @@ func (t *tracker) settle(one *model.Trouble, seen map[subject]condition) (over b
 		h := &one.Hosts[i]
 		switch s := subjectOf(*one, h.ID); {
 		case h.Ended != "":
-		case seen[subject{kind: model.NoticeMemberDown, member: h.ID}].state == gone:
+		case seen[troubleSubject{kind: model.NoticeMemberDown, member: h.ID}].state == gone:
 			h.Ended = removed
 		case seen[s].state == gone:
 			h.Ended = released
@@ -126,7 +126,7 @@ func (t *tracker) settle(one *model.Trouble, seen map[subject]condition) (over b
 }
 
 // graceFor returns how long a fault must last. A call has already waited for its cause.
-func (t *tracker) graceFor(s subject) time.Duration {
+func (t *tracker) graceFor(s troubleSubject) time.Duration {
 	if s.call != "" {
 		return t.grace / 4
 	}
@@ -136,10 +136,10 @@ func (t *tracker) graceFor(s subject) time.Duration {
 // due returns the subjects to announce, grouped by kind and service. A group waits up to one more
 // grace period for hosts that began to fail later. So hosts that fail one after another cause
 // about one message per period.
-func (t *tracker) due(seen map[subject]condition) (groups [][]subject) {
-	ripe, longest, more := map[subject][]subject{}, map[subject]time.Duration{}, map[subject]bool{}
+func (t *tracker) due(seen map[troubleSubject]condition) (groups [][]troubleSubject) {
+	ripe, longest, more := map[troubleSubject][]troubleSubject{}, map[troubleSubject]time.Duration{}, map[troubleSubject]bool{}
 	for s, d := range t.failing {
-		switch group := (subject{kind: s.kind, service: s.service, call: s.call}); {
+		switch group := (troubleSubject{kind: s.kind, service: s.service, call: s.call}); {
 		case seen[s].state != bad:
 		case d >= t.graceFor(s):
 			ripe[group], longest[group] = append(ripe[group], s), max(longest[group], d)
@@ -147,7 +147,7 @@ func (t *tracker) due(seen map[subject]condition) (groups [][]subject) {
 			more[group] = true
 		}
 	}
-	order := func(a, b subject) int {
+	order := func(a, b troubleSubject) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.service, b.service), cmp.Compare(a.call, b.call),
 			cmp.Compare(seen[a].name, seen[b].name))
 	}

@@ -23,18 +23,18 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Cluster is the Watcher's interface to the cluster.
-type Cluster interface {
+// TroubleCluster is the TroubleWatcher's interface to the cluster.
+type TroubleCluster interface {
 	ledger.Proposer
 	Leading() bool
 	// Peers asks every member whether it works, within a few seconds.
 	Peers(ctx context.Context) ([]model.Peer, error)
 }
 
-// Watcher looks for troubles while its member leads.
-type Watcher struct {
+// TroubleWatcher looks for troubles while its member leads.
+type TroubleWatcher struct {
 	Records  ledger.Records
-	Cluster  Cluster
+	Cluster  TroubleCluster
 	Patching func(now time.Time) (model.Patching, error)
 	// Grace is how long a fault must last before it is announced, and how long it must be absent
 	// before it is over.
@@ -46,15 +46,15 @@ type Watcher struct {
 }
 
 // poll is the time between two surveys.
-func (w *Watcher) poll() time.Duration { return min(w.Grace/4, 10*time.Second) }
+func (w *TroubleWatcher) poll() time.Duration { return min(w.Grace/4, 10*time.Second) }
 
 // Run watches until ctx is done.
-func (w *Watcher) Run(ctx context.Context) error {
+func (w *TroubleWatcher) Run(ctx context.Context) error {
 	return jobs.Poll(ctx, w.poll(), w.Log, "could not check for troubles; trying again",
 		func(ctx context.Context) error { return w.pass(ctx, time.Now()) })
 }
 
-func (w *Watcher) pass(ctx context.Context, now time.Time) error {
+func (w *TroubleWatcher) pass(ctx context.Context, now time.Time) error {
 	if !w.Cluster.Leading() {
 		w.tracker = nil
 		return nil

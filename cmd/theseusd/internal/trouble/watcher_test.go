@@ -25,7 +25,7 @@ const grace = 2 * time.Minute
 type fixture struct {
 	*testrecords.Records
 	t       *testing.T
-	watcher *Watcher
+	watcher *TroubleWatcher
 	size    int
 	calls   []model.OperatorCall
 	down    map[string]bool
@@ -42,7 +42,7 @@ func newFixture(t *testing.T, level, size int) *fixture {
 }
 
 func (f *fixture) newLeader() {
-	f.watcher = &Watcher{Records: f, Cluster: f, Grace: grace, Log: slog.New(slog.DiscardHandler)}
+	f.watcher = &TroubleWatcher{Records: f, Cluster: f, Grace: grace, Log: slog.New(slog.DiscardHandler)}
 	f.watcher.Patching = func(time.Time) (model.Patching, error) { return model.Patching{Calls: f.calls}, nil }
 }
 
@@ -70,7 +70,7 @@ func (f *fixture) pass(d time.Duration) {
 }
 
 func (f *fixture) notices() []model.Notice {
-	return testrecords.Read(f.Records, func(v *fsm.View) (outbox.Box, error) { return fsm.Past{View: v}.Outbox() }).Notices
+	return testrecords.Read(f.Records, func(v *fsm.View) (outbox.OutboxRecord, error) { return fsm.Past{View: v}.Outbox() }).Notices
 }
 
 // expect advances the clock, and checks the type and first line of each new message.
@@ -238,8 +238,8 @@ func TestSurvey_TroublesDuringTurns(t *testing.T) {
 		p := ledger.Picture{Members: map[string]model.Member{"n1": {Services: []model.Instance{{Service: "kv"}}}},
 			Upgrade: &model.Upgrade{Phase: c.phase, Turn: &model.Turn{Member: "n1"}, Members: []model.Progress{c.row}}}
 		seen := survey(p, []model.Peer{{ConsensusID: "n1", Offline: c.offline}}, false, nil)
-		member := seen[subject{kind: model.NoticeMemberDown, member: "n1"}].state
-		service := seen[subject{kind: model.NoticeServiceUnhealthy, service: "kv", member: "n1"}].state
+		member := seen[troubleSubject{kind: model.NoticeMemberDown, member: "n1"}].state
+		service := seen[troubleSubject{kind: model.NoticeServiceUnhealthy, service: "kv", member: "n1"}].state
 		if member != c.wantMember || service != c.wantService {
 			t.Errorf("%s: the member is %d and the service %d, want %d and %d", c.name, member, service, c.wantMember, c.wantService)
 		}

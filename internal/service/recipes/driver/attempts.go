@@ -26,10 +26,10 @@ const (
 )
 
 // RunAttempts runs the selected attempts. The logins go one by one, and end at the first refusal.
-func (in *Instance) RunAttempts(ctx context.Context, attempts []Attempt, selection clientcheck.Selection) clientcheck.List {
+func (in *Instance) RunAttempts(ctx context.Context, attempts []Attempt, selection clientcheck.CheckSelection) clientcheck.CheckList {
 	began := time.Now()
 	attempts = in.selected(attempts, selection)
-	checks := make(clientcheck.List, len(attempts))
+	checks := make(clientcheck.CheckList, len(attempts))
 	var others errgroup.Group
 	others.SetLimit(attemptsAtOnce)
 	var refusal string
@@ -43,17 +43,17 @@ func (in *Instance) RunAttempts(ctx context.Context, attempts []Attempt, selecti
 		}
 		switch {
 		case a.Try == nil:
-			checks[i] = a.Check
+			checks[i] = a.ClientCheck
 		case !a.Login:
 			others.Go(func() error {
 				checks[i] = in.runAttempt(ctx, a)
 				return nil
 			})
 		case refusal != "":
-			checks[i] = clientcheck.Check{Step: a.Step, Target: a.Target, Result: clientcheck.Refused, Detail: refusal, Optional: true}
+			checks[i] = clientcheck.ClientCheck{Step: a.Step, Target: a.Target, Result: clientcheck.CheckRefused, Detail: refusal, Optional: true}
 		default:
 			checks[i] = in.runAttempt(ctx, a)
-			if checks[i].Result == clientcheck.Refused {
+			if checks[i].Result == clientcheck.CheckRefused {
 				refusal = checks[i].Detail
 			}
 		}
@@ -65,11 +65,11 @@ func (in *Instance) RunAttempts(ctx context.Context, attempts []Attempt, selecti
 
 // repeatTurnedAway sends each request again that a rate limit may have turned away, alone and after a pause. It begins none after
 // end: the member asks again for the checks that have not passed.
-func (in *Instance) repeatTurnedAway(ctx context.Context, attempts []Attempt, checks clientcheck.List, end time.Time) {
+func (in *Instance) repeatTurnedAway(ctx context.Context, attempts []Attempt, checks clientcheck.CheckList, end time.Time) {
 	var repeated *webRequest
 	vain := 0
 	for i, a := range attempts {
-		if a.request == nil || checks[i].Result != clientcheck.Unreached {
+		if a.request == nil || checks[i].Result != clientcheck.CheckUnreached {
 			continue
 		}
 		if a.request == repeated { // a further judge of the same answer
@@ -93,32 +93,32 @@ func (in *Instance) repeatTurnedAway(ctx context.Context, attempts []Attempt, ch
 	}
 }
 
-func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check {
+func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.ClientCheck {
 	ctx, cancel := in.Request(ctx)
 	defer cancel()
-	c := a.Check
+	c := a.ClientCheck
 	err := a.Try(ctx)
 	if err == nil || errors.Is(err, ErrPassedCostly) {
-		c.Result = clientcheck.Passed
+		c.Result = clientcheck.CheckPassed
 		c.Costly = c.Costly || err != nil
 		if a.Crash != nil {
 			c.LastCrash = a.Crash()
 		}
 		return c
 	}
-	c.Result = clientcheck.Failed
+	c.Result = clientcheck.CheckFailed
 	if v, marked := errors.AsType[verdict](err); marked {
 		c.Result = v.result
 	}
 	c.Detail = fmt.Sprintf("%.300s", in.message(err))
 	switch {
-	case c.Result == clientcheck.Untried:
+	case c.Result == clientcheck.CheckUntried:
 		c.Optional = c.Optional || errors.Is(err, ErrFollower)
-	case c.Result == clientcheck.Refused:
+	case c.Result == clientcheck.CheckRefused:
 		c.Optional = false
 		c.Remedy = in.refusalRemedy()
 	case in.isFull(err):
-		c.Result = clientcheck.Unreached
+		c.Result = clientcheck.CheckUnreached
 		c.Full = true
 	case ctx.Err() != nil:
 		c.Detail = fmt.Sprintf("no answer within %v", in.RequestLimit())

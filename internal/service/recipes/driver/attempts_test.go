@@ -31,12 +31,12 @@ func (s *limitedServer) serve(context.Context) error {
 }
 
 // check runs the two checks of each of some pages.
-func (s *limitedServer) check(t *testing.T, pages int) clientcheck.List {
+func (s *limitedServer) check(t *testing.T, pages int) clientcheck.CheckList {
 	var attempts []Attempt
 	for i := range pages {
 		attempts = append(attempts, (&webRequest{send: s.serve}).pageAttempts(fmt.Sprint("page", i))...)
 	}
-	return instance(nil, nil).RunAttempts(t.Context(), attempts, clientcheck.Selection{})
+	return instance(nil, nil).RunAttempts(t.Context(), attempts, clientcheck.CheckSelection{})
 }
 
 var bare503 = http.Response{StatusCode: http.StatusServiceUnavailable}
@@ -44,7 +44,7 @@ var bare503 = http.Response{StatusCode: http.StatusServiceUnavailable}
 func TestAttempts_StayBelowUsualLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := limitedServer{interval: time.Second / 10, answer: bare503}
-		if failed := s.check(t, 36).With(clientcheck.Failures...); len(failed) > 0 || s.denied > 0 || s.requests != 36 {
+		if failed := s.check(t, 36).With(clientcheck.CheckFailures...); len(failed) > 0 || s.denied > 0 || s.requests != 36 {
 			t.Errorf("%d of %d requests were denied: %v", s.denied, s.requests, failed)
 		}
 	})
@@ -53,7 +53,7 @@ func TestAttempts_StayBelowUsualLimit(t *testing.T) {
 func TestAttempts_RepeatAloneUnderTightLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := limitedServer{interval: time.Second, answer: bare503}
-		if failed := s.check(t, 6).With(clientcheck.Failures...); len(failed) > 0 || s.denied == 0 {
+		if failed := s.check(t, 6).With(clientcheck.CheckFailures...); len(failed) > 0 || s.denied == 0 {
 			t.Errorf("%d requests were denied: %v", s.denied, failed)
 		}
 	})
@@ -73,7 +73,7 @@ func TestAttempts_LastingDenial(t *testing.T) {
 			const pages = 20
 			s := limitedServer{interval: time.Hour, answer: c.answer, last: time.Now()}
 			for _, one := range s.check(t, pages) {
-				if one.Result != clientcheck.Unreached || one.Full != c.full {
+				if one.Result != clientcheck.CheckUnreached || one.Full != c.full {
 					t.Errorf("%s: got %+v", name, one)
 				}
 			}

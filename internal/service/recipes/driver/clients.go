@@ -14,7 +14,7 @@ import (
 
 // Attempt is a client check that has not run yet.
 type Attempt struct {
-	clientcheck.Check
+	clientcheck.ClientCheck
 	// Login is set if Try presents a password.
 	Login bool
 	// Try may run beside other attempts, so it must not look settings up. It is nil if the Check has its result already.
@@ -35,7 +35,7 @@ func WithCrash(attempts []Attempt, crash string) []Attempt {
 
 // Try returns the attempt of one step.
 func Try(step, target string, try func(context.Context) error) Attempt {
-	return Attempt{Check: clientcheck.Check{Step: step, Target: target}, Try: try}
+	return Attempt{ClientCheck: clientcheck.ClientCheck{Step: step, Target: target}, Try: try}
 }
 
 // TryLogin is Try for a step that presents a password.
@@ -47,7 +47,7 @@ func TryLogin(step, target string, try func(context.Context) error) Attempt {
 
 // Untried stands for a step that cannot be tried. remedy says how to allow it.
 func Untried(step, target, remedy string) Attempt {
-	return Attempt{Check: clientcheck.Check{Step: step, Target: target, Result: clientcheck.Untried, Detail: remedy}}
+	return Attempt{ClientCheck: clientcheck.ClientCheck{Step: step, Target: target, Result: clientcheck.CheckUntried, Detail: remedy}}
 }
 
 // AsOptional returns the attempt with Optional set.
@@ -56,30 +56,30 @@ func (a Attempt) AsOptional() Attempt {
 	return a
 }
 
-// verdict is the error of an attempt whose result is not clientcheck.Failed.
+// verdict is the error of an attempt whose result is not clientcheck.CheckFailed.
 type verdict struct {
 	error
-	result clientcheck.Result
+	result clientcheck.CheckResult
 }
 
 func (v verdict) Unwrap() error { return v.error }
 
 // Inconclusive marks an error that says nothing about the instance.
-func Inconclusive(err error) error { return verdict{err, clientcheck.Untried} }
+func Inconclusive(err error) error { return verdict{err, clientcheck.CheckUntried} }
 
 // Refused marks the rejection of a password.
-func Refused(err error) error { return verdict{err, clientcheck.Refused} }
+func Refused(err error) error { return verdict{err, clientcheck.CheckRefused} }
 
 // Unreached marks a failure that a server behind the instance may have caused. It leaves nil and other marks as they are.
 func Unreached(err error) error {
 	if err == nil || errors.As(err, new(verdict)) {
 		return err
 	}
-	return verdict{err, clientcheck.Unreached}
+	return verdict{err, clientcheck.CheckUnreached}
 }
 
 // ErrPassedCostly is returned by an attempt that has passed, and whose check is Costly.
-var ErrPassedCostly error = verdict{errors.New("the server has begun a handshake"), clientcheck.Passed}
+var ErrPassedCostly error = verdict{errors.New("the server has begun a handshake"), clientcheck.CheckPassed}
 
 // ErrFollower is returned by the attempt of a step that only a leader takes. It needs no remedy, so no note names it.
 var ErrFollower = Inconclusive(errors.New("the instance does not lead"))
@@ -112,12 +112,12 @@ func (in *Instance) refusalRemedy() string {
 
 // printClients runs the selected client checks.
 func (d Driver) printClients(ctx context.Context, in *Instance) error {
-	var selection clientcheck.Selection
-	if err := json.Unmarshal([]byte(cmp.Or(in.Getenv(clientcheck.SelectionKey), "{}")), &selection); err != nil {
-		return fmt.Errorf("%s is not valid: %w", clientcheck.SelectionKey, err)
+	var selection clientcheck.CheckSelection
+	if err := json.Unmarshal([]byte(cmp.Or(in.Getenv(clientcheck.CheckSelectionKey), "{}")), &selection); err != nil {
+		return fmt.Errorf("%s is not valid: %w", clientcheck.CheckSelectionKey, err)
 	}
 	attempts := []Attempt{Untried("a client's request", "", in.skipRemedy())}
-	if in.Getenv(clientcheck.SkipKey) != "all" {
+	if in.Getenv(clientcheck.CheckSkipKey) != "all" {
 		err := in.checkLocal(ctx, d.Addresses)
 		if err != nil {
 			return err
@@ -131,25 +131,25 @@ func (d Driver) printClients(ctx context.Context, in *Instance) error {
 }
 
 func (in *Instance) skipRemedy() string {
-	return clientcheck.SkipKey + " in " + in.EnvFile() + " leaves it out"
+	return clientcheck.CheckSkipKey + " in " + in.EnvFile() + " leaves it out"
 }
 
 // selected returns each selected attempt once. Those that the env file skips are untried.
-func (in *Instance) selected(attempts []Attempt, selection clientcheck.Selection) (some []Attempt) {
-	skipped := strings.Fields(strings.ReplaceAll(in.Getenv(clientcheck.SkipKey), ",", " "))
+func (in *Instance) selected(attempts []Attempt, selection clientcheck.CheckSelection) (some []Attempt) {
+	skipped := strings.Fields(strings.ReplaceAll(in.Getenv(clientcheck.CheckSkipKey), ",", " "))
 	seen := map[string]bool{}
 	for _, a := range attempts {
 		if slices.Contains(skipped, a.Target) || slices.Contains(skipped, "all") {
 			a = Untried("a client's request", a.Target, in.skipRemedy())
 		}
-		if !seen[a.Name()] && selection.Includes(a.Check) {
+		if !seen[a.Name()] && selection.Includes(a.ClientCheck) {
 			some = append(some, a)
 		}
 		seen[a.Name()] = true
 	}
-	if len(some) > clientcheck.Max {
-		limit := fmt.Sprintf("an instance has at most %d checks", clientcheck.Max)
-		return append(some[:clientcheck.Max], Untried("each further listener", "", limit))
+	if len(some) > clientcheck.MaxChecks {
+		limit := fmt.Sprintf("an instance has at most %d checks", clientcheck.MaxChecks)
+		return append(some[:clientcheck.MaxChecks], Untried("each further listener", "", limit))
 	}
 	return some
 }

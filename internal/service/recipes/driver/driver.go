@@ -124,7 +124,7 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 		fmt.Fprintln(in.Stdout, name)
 		return 0, nil
 	}
-	if c == clientcheck.Command {
+	if c == clientcheck.CheckCommand {
 		if err := d.printClients(ctx, in); err != nil {
 			return exitNo, err
 		}

@@ -19,7 +19,7 @@ const (
 )
 
 // leaderPath returns the check for a back end with some lines and servers, or the zero one.
-func leaderPath(t *testing.T, lines string, reloaded bool, servers ...string) clientcheck.Check {
+func leaderPath(t *testing.T, lines string, reloaded bool, servers ...string) clientcheck.ClientCheck {
 	stats := "# pxname,svname,type,status,weight,bck,check_status,\n"
 	for i, columns := range servers {
 		stats += "db," + string(rune('a'+i)) + ",2," + columns + ",\n"
@@ -28,8 +28,8 @@ func leaderPath(t *testing.T, lines string, reloaded bool, servers ...string) cl
 	s.reloaded = reloaded
 	var c config
 	c.add("file", "listen db\n"+lines)
-	checks := plainInstance().RunAttempts(t.Context(), s.backEnd("db").attempts(c.sections[0]), clientcheck.Selection{})
-	return append(checks, clientcheck.Check{})[1]
+	checks := plainInstance().RunAttempts(t.Context(), s.backEnd("db").attempts(c.sections[0]), clientcheck.CheckSelection{})
+	return append(checks, clientcheck.ClientCheck{})[1]
 }
 
 func TestBackEnd_LeadsOnlyToLeader(t *testing.T) {
@@ -38,17 +38,17 @@ func TestBackEnd_LeadsOnlyToLeader(t *testing.T) {
 		lines    string
 		reloaded bool
 		servers  []string
-		want     clientcheck.Result
+		want     clientcheck.CheckResult
 	}{
-		"one leader":           {primary, false, []string{passing, declining, off}, clientcheck.Passed},
-		"a replica too":        {primary, false, []string{passing, passing, declining}, clientcheck.Unreached},
-		"never checked":        {primary, false, []string{fresh, fresh}, clientcheck.Unreached},
-		"just reloaded":        {primary, true, []string{passing, fresh}, clientcheck.Untried},
-		"two despite a reload": {primary, true, []string{passing, passing, fresh}, clientcheck.Unreached},
-		"servers in reserve":   {primary, false, []string{passing, backup, unweighed}, clientcheck.Passed},
-		"unnamed role":         {pool, false, []string{passing, declining}, clientcheck.Passed},
-		"pool with a dead one": {pool, false, []string{passing, off}, clientcheck.Untried},
-		"whole pool":           {pool, false, []string{passing, passing}, clientcheck.Unreached},
+		"one leader":           {primary, false, []string{passing, declining, off}, clientcheck.CheckPassed},
+		"a replica too":        {primary, false, []string{passing, passing, declining}, clientcheck.CheckUnreached},
+		"never checked":        {primary, false, []string{fresh, fresh}, clientcheck.CheckUnreached},
+		"just reloaded":        {primary, true, []string{passing, fresh}, clientcheck.CheckUntried},
+		"two despite a reload": {primary, true, []string{passing, passing, fresh}, clientcheck.CheckUnreached},
+		"servers in reserve":   {primary, false, []string{passing, backup, unweighed}, clientcheck.CheckPassed},
+		"unnamed role":         {pool, false, []string{passing, declining}, clientcheck.CheckPassed},
+		"pool with a dead one": {pool, false, []string{passing, off}, clientcheck.CheckUntried},
+		"whole pool":           {pool, false, []string{passing, passing}, clientcheck.CheckUnreached},
 		"replicas":             {"option httpchk GET /replica", false, []string{passing, declining}, ""},
 	} {
 		if got := leaderPath(t, c.lines, c.reloaded, c.servers...); got.Result != c.want {
@@ -67,7 +67,7 @@ func TestBackEnd_NamesRole(t *testing.T) {
 		"option httpchk\nserver a web:80 check":                                      true,
 		"option httpchk GET /leaderboard":                                            true,
 	} {
-		if got := leaderPath(t, lines, false, passing, declining); got.Presumed != presumed || got.Result != clientcheck.Passed {
+		if got := leaderPath(t, lines, false, passing, declining); got.Presumed != presumed || got.Result != clientcheck.CheckPassed {
 			t.Errorf("%q: got %+v, want a pass with Presumed %v", lines, got, presumed)
 		}
 	}
@@ -84,7 +84,7 @@ func TestSnapshot_Full(t *testing.T) {
 		"process":   {"shop,FRONTEND,3,10,0,", "Maxconn: 100\nCurrConns: 100", true},
 	} {
 		a := parseSnapshot(header+c.front, c.info).unlessFull("shop", tryRedis("127.0.0.1:0"))
-		got := plainInstance().RunAttempts(t.Context(), []driver.Attempt{a}, clientcheck.Selection{})[0]
+		got := plainInstance().RunAttempts(t.Context(), []driver.Attempt{a}, clientcheck.CheckSelection{})[0]
 		if got.Full != c.full || strings.Contains(got.Detail, "maxconn") != c.full {
 			t.Errorf("%s: got %+v", name, got)
 		}

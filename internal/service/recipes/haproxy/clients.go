@@ -170,11 +170,11 @@ func (c config) virtualAttempts(in *driver.Instance, addresses []string) (attemp
 
 // watchAddresses tries the clients' path through some virtual addresses. compare returns an error if a step of it no longer works.
 func (c config) watchAddresses(ctx context.Context, in *driver.Instance, addresses []string) (compare func(context.Context) error) {
-	open := in.RunAttempts(ctx, c.virtualAttempts(in, addresses), clientcheck.Selection{}).With(clientcheck.Passed)
+	open := in.RunAttempts(ctx, c.virtualAttempts(in, addresses), clientcheck.CheckSelection{}).With(clientcheck.CheckPassed)
 	return func(ctx context.Context) error {
 		if len(open) > 0 {
-			again := clientcheck.Selection{Only: open.Names()}
-			open = in.RunAttempts(ctx, c.virtualAttempts(in, addresses), again).With(clientcheck.Failures...)
+			again := clientcheck.CheckSelection{Only: open.Names()}
+			open = in.RunAttempts(ctx, c.virtualAttempts(in, addresses), again).With(clientcheck.CheckFailures...)
 		}
 		if len(open) > 0 {
 			return errors.New(open.String())

@@ -38,7 +38,7 @@ func TestFrontAttempts_Sticky(t *testing.T) {
 		attempts := c.frontAttempts(plainInstance(), c.sections[len(c.sections)-1], keepalived{})
 		attempts = append(attempts, c.virtualAttempts(plainInstance(), []string{"192.0.2.1"})...)
 		for _, a := range attempts {
-			if untried := a.Try == nil && a.Result == clientcheck.Untried; untried == tried {
+			if untried := a.Try == nil && a.Result == clientcheck.CheckUntried; untried == tried {
 				t.Errorf("%q: %s: tried is %t, want %t", text, a.Name(), !untried, tried)
 			}
 		}

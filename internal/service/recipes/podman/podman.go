@@ -24,9 +24,9 @@ import (
 var Driver = driver.Driver{
 	Name:   "podman",
 	Starts: starts,
-	Adapt: func(recipe string, l recipes.Launch) string {
-		recipe = strings.Replace(recipe, "name: podman", "name: "+recipes.NameOfUnit(l.Unit), 1)
-		return strings.ReplaceAll(recipe, exampleArchive, cmp.Or(archiveOf(l), exampleArchive))
+	Adapt: func(name string, l recipes.Launch) string {
+		name = strings.Replace(name, "name: podman", "name: "+recipes.NameOfUnit(l.Unit), 1)
+		return strings.ReplaceAll(name, exampleArchive, cmp.Or(archiveOf(l), exampleArchive))
 	},
 	Probe:    probe,
 	Clients:  clients,

@@ -51,28 +51,28 @@ type oldLeaf struct{ Old string }
 var findCases = []struct {
 	raw   string
 	level int
-	want  *Later
+	want  *LaterField
 }{
 	{`null`, 3, nil},
 	{`{"pointer":null,"slice":[],"map":{"a":[null]}}`, 3, nil},
 	{`{"pointer":{"old":"kind"},"raw":{"promoted":1e999},"map":{"kind":null}}`, 3, nil},
-	{`{"pointer":{"kind":["a"]}}`, 4, &Later{"pointer.kind", 5}},
+	{`{"pointer":{"kind":["a"]}}`, 4, &LaterField{"pointer.kind", 5}},
 	{`{"pointer":{"kind":["a"]}}`, 5, nil},
-	{`{"slice":[{"old":"a"},{"kind":[]}]}`, 4, &Later{"slice.kind", 5}},
-	{`{"array":[{"kind":null}]}`, 4, &Later{"array.kind", 5}},
-	{`{"map":{"a":[],"b":[{"kind":[]}]}}`, 4, &Later{"map.kind", 5}},
-	{`{"young":{"kind":[]}}`, 3, &Later{"young", 4}},
-	{`{"young":{"kind":[]}}`, 4, &Later{"young.kind", 5}},
-	{`{"slice":[{"kind":[]}],"promoted":0}`, 5, &Later{"promoted", 6}},
-	{`{"behind":0}`, 5, &Later{"behind", 6}},
-	{`{"Keyless":1}`, 6, &Later{"Keyless", 7}},
-	{`{"POINTER":{"\u212aind":[]}}`, 4, &Later{"pointer.kind", 5}}, // the Kelvin sign folds to k
-	{`{"pointer":{"kind":[]},"pointer":null}`, 4, &Later{"pointer.kind", 5}},
+	{`{"slice":[{"old":"a"},{"kind":[]}]}`, 4, &LaterField{"slice.kind", 5}},
+	{`{"array":[{"kind":null}]}`, 4, &LaterField{"array.kind", 5}},
+	{`{"map":{"a":[],"b":[{"kind":[]}]}}`, 4, &LaterField{"map.kind", 5}},
+	{`{"young":{"kind":[]}}`, 3, &LaterField{"young", 4}},
+	{`{"young":{"kind":[]}}`, 4, &LaterField{"young.kind", 5}},
+	{`{"slice":[{"kind":[]}],"promoted":0}`, 5, &LaterField{"promoted", 6}},
+	{`{"behind":0}`, 5, &LaterField{"behind", 6}},
+	{`{"Keyless":1}`, 6, &LaterField{"Keyless", 7}},
+	{`{"POINTER":{"\u212aind":[]}}`, 4, &LaterField{"pointer.kind", 5}}, // the Kelvin sign folds to k
+	{`{"pointer":{"kind":[]},"pointer":null}`, 4, &LaterField{"pointer.kind", 5}},
 }
 
 func TestFind(t *testing.T) {
 	for _, c := range findCases {
-		got, err := Find([]byte(c.raw), reflect.TypeFor[tree](), c.level)
+		got, err := FindLater([]byte(c.raw), reflect.TypeFor[tree](), c.level)
 		if err != nil || !cmp.Equal(got, c.want) {
 			t.Errorf("%s at level %d: %v, %v; want %v", c.raw, c.level, got, err, c.want)
 		}
@@ -80,7 +80,7 @@ func TestFind(t *testing.T) {
 }
 
 func TestFind_CutOff(t *testing.T) {
-	if got, err := Find([]byte(`{"slice":[{"old":"a"}`), reflect.TypeFor[tree](), 3); err == nil {
+	if got, err := FindLater([]byte(`{"slice":[{"old":"a"}`), reflect.TypeFor[tree](), 3); err == nil {
 		t.Errorf("found %v, and no error", got)
 	}
 }
@@ -91,11 +91,11 @@ func FuzzFind(f *testing.F) {
 		f.Add([]byte(c.raw))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		later, err := Find(raw, reflect.TypeFor[tree](), 3)
+		later, err := FindLater(raw, reflect.TypeFor[tree](), 3)
 		if strictjson.Known(raw, &tree{}) != nil {
 			return
 		}
-		// The decoder ignores the surplus elements of an array, and Find does not.
+		// The decoder ignores the surplus elements of an array, and FindLater does not.
 		if later != nil && strings.HasPrefix(later.Path, "array.") {
 			return
 		}
@@ -117,7 +117,7 @@ func TestStrip(t *testing.T) {
 		3: atThree, 4: treeOf(Leaf{Old: "a"}, 0), 5: treeOf(leaf, 0), 6: treeOf(leaf, 1),
 	} {
 		original := treeOf(leaf, 1)
-		if diff := cmp.Diff(want, Strip(original, level)); diff != "" {
+		if diff := cmp.Diff(want, StripLater(original, level)); diff != "" {
 			t.Errorf("level %d: %s", level, diff)
 		}
 		if diff := cmp.Diff(treeOf(leaf, 1), original); diff != "" {
@@ -128,7 +128,7 @@ func TestStrip(t *testing.T) {
 
 func TestStrip_KeepsNilAndEmpty(t *testing.T) {
 	for _, v := range []tree{{Raw: []byte("1")}, {Slice: []Leaf{}, Map: map[string][]*Leaf{}}} {
-		if diff := cmp.Diff(v, Strip(v, 3)); diff != "" {
+		if diff := cmp.Diff(v, StripLater(v, 3)); diff != "" {
 			t.Error(diff)
 		}
 	}

@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// Later is a field that a protocol level lacks.
-type Later struct {
+// LaterField is a field that a protocol level lacks.
+type LaterField struct {
 	Path  string // its JSON keys, joined by dots
 	Level int    // the level that has introduced it
 }
 
-// Find returns the first field in raw that is above level, or nil. raw is the JSON of a value of the type t.
+// FindLater returns the first field in raw that is above level, or nil. raw is the JSON of a value of the type t.
 //
 // Find reads the JSON, not a decoded value, because a strict decoder rejects an unknown key even if its value
 // is null or empty. It reads nothing if t has no field above level.
-func Find(raw []byte, t reflect.Type, level int) (*Later, error) {
+func FindLater(raw []byte, t reflect.Type, level int) (*LaterField, error) {
 	p := planOf(t)
 	if p.highest <= level {
 		return nil, nil
@@ -37,7 +37,7 @@ type skipped struct{}
 func (*skipped) UnmarshalJSON([]byte) error { return nil }
 
 // value searches the decoder's next value, which has the plan p.
-func (s search) value(p *plan) (*Later, error) {
+func (s search) value(p *plan) (*LaterField, error) {
 	if p == nil || p.highest <= s.level {
 		return nil, s.decoder.Decode(&skipped{})
 	}
@@ -46,7 +46,7 @@ func (s search) value(p *plan) (*Later, error) {
 		return nil, err
 	}
 	for s.decoder.More() {
-		var later *Later
+		var later *LaterField
 		if open == json.Delim('{') {
 			later, err = s.member(p)
 		} else {
@@ -61,7 +61,7 @@ func (s search) value(p *plan) (*Later, error) {
 }
 
 // member searches the next key and value of a struct or map that has the plan p.
-func (s search) member(p *plan) (*Later, error) {
+func (s search) member(p *plan) (*LaterField, error) {
 	token, err := s.decoder.Token()
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (s search) member(p *plan) (*Later, error) {
 			continue
 		}
 		if f.level > s.level {
-			return &Later{Path: f.key, Level: f.level}, nil
+			return &LaterField{Path: f.key, Level: f.level}, nil
 		}
 		later, err := s.value(f.plan)
 		if later != nil {

@@ -2,9 +2,9 @@ package fieldlevel
 
 import "reflect"
 
-// Strip returns v with zero values in the fields above level. It copies each pointer's target, slice and map on
+// StripLater returns v with zero values in the fields above level. It copies each pointer's target, slice and map on
 // the way to such a field, so the original does not change.
-func Strip[T any](v T, level int) T {
+func StripLater[T any](v T, level int) T {
 	strip(reflect.ValueOf(&v).Elem(), level)
 	return v
 }

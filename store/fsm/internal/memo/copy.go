@@ -10,48 +10,48 @@ import (
 	"sync"
 )
 
-// plan describes how to copy the values of a type, which must not be recursive.
-type plan struct {
-	lossy  bool    // JSON may change a value in a way that detach does not reproduce
-	elem   *plan   // of a pointer, slice or map
-	fields []field // of a struct; only those that are not flat
+// copyPlan describes how to copy the values of a type, which must not be recursive.
+type copyPlan struct {
+	lossy  bool        // JSON may change a value in a way that detach does not reproduce
+	elem   *copyPlan   // of a pointer, slice or map
+	fields []copyField // of a struct; only those that are not flat
 }
 
-type field struct {
-	*plan
+type copyField struct {
+	*copyPlan
 	index     int
 	omitEmpty bool
 }
 
 // flat reports whether an assignment copies a value completely.
-func (p *plan) flat() bool { return p.elem == nil && len(p.fields) == 0 }
+func (p *copyPlan) flat() bool { return p.elem == nil && len(p.fields) == 0 }
 
-var plans sync.Map // from reflect.Type to *plan
+var copyPlans sync.Map // from reflect.Type to *plan
 
-func planOf(t reflect.Type) *plan {
-	if p, known := plans.Load(t); known {
-		return p.(*plan)
+func copyPlanOf(t reflect.Type) *copyPlan {
+	if p, known := copyPlans.Load(t); known {
+		return p.(*copyPlan)
 	}
-	p := &plan{lossy: slices.ContainsFunc(codecs, reflect.PointerTo(t).Implements)}
+	p := &copyPlan{lossy: slices.ContainsFunc(codecs, reflect.PointerTo(t).Implements)}
 	switch kind := t.Kind(); kind {
 	case reflect.Bool, reflect.String, reflect.Int, reflect.Int64, reflect.Uint8, reflect.Uint32, reflect.Uint64:
 	case reflect.Pointer, reflect.Slice, reflect.Map:
-		p.elem = planOf(t.Elem())
-		p.lossy = p.lossy || p.elem.lossy || kind == reflect.Pointer && p.elem.elem != nil || kind == reflect.Map && planOf(t.Key()).lossy
+		p.elem = copyPlanOf(t.Elem())
+		p.lossy = p.lossy || p.elem.lossy || kind == reflect.Pointer && p.elem.elem != nil || kind == reflect.Map && copyPlanOf(t.Key()).lossy
 	case reflect.Struct:
 		for i := range t.NumField() {
 			f := t.Field(i)
 			name, option, _ := strings.Cut(f.Tag.Get("json"), ",")
-			of := planOf(f.Type)
+			of := copyPlanOf(f.Type)
 			p.lossy = p.lossy || of.lossy || !f.IsExported() || name == "-" || !slices.Contains([]string{"", "omitempty", "omitzero"}, option)
 			if !of.flat() {
-				p.fields = append(p.fields, field{of, i, option == "omitempty" && f.Type.Kind() != reflect.Pointer && of.elem != nil})
+				p.fields = append(p.fields, copyField{of, i, option == "omitempty" && f.Type.Kind() != reflect.Pointer && of.elem != nil})
 			}
 		}
 	default:
 		p.lossy = true
 	}
-	plans.Store(t, p)
+	copyPlans.Store(t, p)
 	return p
 }
 
@@ -64,7 +64,7 @@ var codecs = []reflect.Type{
 
 // detach replaces everything that v refers to with a copy. If encoded is set, the empty slices and maps that the encoder
 // omits become nil, as they would be after decoding.
-func (p *plan) detach(v reflect.Value, encoded bool) {
+func (p *copyPlan) detach(v reflect.Value, encoded bool) {
 	for _, f := range p.fields {
 		if one := v.Field(f.index); encoded && f.omitEmpty && one.Len() == 0 {
 			one.SetZero()

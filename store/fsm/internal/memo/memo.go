@@ -21,8 +21,8 @@ type version struct {
 	exact bool // value encodes as raw, which need not hold for a decoded value
 }
 
-// New returns a Cache for a number of records, which must be positive.
-func New(records int) *Cache {
+// NewCache returns a Cache for a number of records, which must be positive.
+func NewCache(records int) *Cache {
 	c, err := lru.New[string, [2]version](records)
 	if err != nil {
 		panic(err)
@@ -36,7 +36,7 @@ func (c *Cache) Load(key, raw []byte, into any) bool {
 		return false
 	}
 	to := reflect.ValueOf(into).Elem()
-	planOf(to.Type()).detach(to, false)
+	copyPlanOf(to.Type()).detach(to, false)
 	return true
 }
 
@@ -76,7 +76,7 @@ func (c *Cache) Encoded(key, raw []byte, value any) {
 
 func (c *Cache) store(key, raw []byte, value any, encoded bool) {
 	from := reflect.Indirect(reflect.ValueOf(value))
-	p := planOf(from.Type())
+	p := copyPlanOf(from.Type())
 	if p.lossy {
 		return
 	}

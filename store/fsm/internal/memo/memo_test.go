@@ -83,12 +83,12 @@ func TestCache_EqualsDecoding(t *testing.T) {
 	t.Run("schedule", equalsDecoding[model.PatchScheduleStatus])
 	t.Run("patch state", equalsDecoding[model.PatchState])
 	t.Run("withheld", equalsDecoding[model.Withheld])
-	t.Run("proof", equalsDecoding[proof.Host])
-	t.Run("received", equalsDecoding[received.Host])
+	t.Run("proof", equalsDecoding[proof.Proof])
+	t.Run("received", equalsDecoding[received.Received])
 }
 
 func equalsDecoding[R any](t *testing.T) {
-	c, r := New(1), rand.New(rand.NewPCG(1, 2))
+	c, r := NewCache(1), rand.New(rand.NewPCG(1, 2))
 	for range 100 {
 		var value, want R
 		scramble(reflect.ValueOf(&value).Elem(), r)
@@ -110,7 +110,7 @@ func equalsDecoding[R any](t *testing.T) {
 }
 
 func TestCache_KeepsTwoVersions(t *testing.T) {
-	c := New(1)
+	c := NewCache(1)
 	for i := range 3 {
 		c.Decoded(key, encode(t, i), &i)
 	}
@@ -136,14 +136,14 @@ func TestCache_SkipsLossyValues(t *testing.T) {
 
 func skips[R any](t *testing.T, value R) {
 	t.Helper()
-	c, raw := New(1), encode(t, value)
+	c, raw := NewCache(1), encode(t, value)
 	if c.Encoded(key, raw, value); c.Load(key, raw, new(R)) {
 		t.Errorf("%#v was cached", value)
 	}
 }
 
 func TestCache_Encodes(t *testing.T) {
-	c, value := New(1), []string{"a"}
+	c, value := NewCache(1), []string{"a"}
 	raw := encode(t, value)
 	c.Decoded(key, raw, value)
 	if c.Encodes(key, raw, &value) {

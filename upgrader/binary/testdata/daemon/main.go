@@ -84,11 +84,11 @@ func variant() string {
 }
 
 func selfCheck(variant string) error {
-	image, err := digest.Running()
+	image, err := digest.RunningImage()
 	if err != nil {
 		return err
 	}
-	r := selfcheck.Report{V: selfcheck.Version, Version: variant, Image: image, Platform: "linux/test"}
+	r := selfcheck.SelfCheckReport{V: selfcheck.SelfCheckVersion, Version: variant, Image: image, Platform: "linux/test"}
 	switch variant {
 	case "chatty":
 		fmt.Println("hello")
@@ -97,7 +97,7 @@ func selfCheck(variant string) error {
 		os.Stdout.Write(bytes.Repeat([]byte("x"), 1<<20))
 		return nil
 	case "future":
-		r.V = selfcheck.Version + 1
+		r.V = selfcheck.SelfCheckVersion + 1
 	case "ancient":
 		r = r.As(1)
 	case "exit":
@@ -120,7 +120,7 @@ func die(of syscall.Signal) {
 }
 
 func printImage() error {
-	image, err := digest.Running()
+	image, err := digest.RunningImage()
 	fmt.Println(image)
 	return err
 }
@@ -152,7 +152,7 @@ func extract(ctx context.Context, from string) error {
 	if err != nil {
 		return err
 	}
-	image, err := digest.Of(from)
+	image, err := digest.ImageOf(from)
 	if err != nil {
 		return err
 	}
@@ -207,9 +207,9 @@ func serve(ctx context.Context, data, addr string) error {
 		return errors.New("the lock was not handed over")
 	}
 	if d.lock == nil {
-		d.lock, err = filelock.DataDir(data)
+		d.lock, err = filelock.LockDataDir(data)
 	}
-	var held *filelock.HeldError
+	var held *filelock.LockedError
 	if errors.As(err, &held) {
 		return nil
 	}
@@ -225,7 +225,7 @@ func serve(ctx context.Context, data, addr string) error {
 	if err != nil {
 		return err
 	}
-	if err := watcher.Resume(own.Path); err != nil {
+	if err := watcher.ResumeWatcher(own.Path); err != nil {
 		return err
 	}
 	go d.accept()
@@ -306,7 +306,7 @@ func (d *daemon) do(word string, args []string) (string, error) {
 		}
 		os.Exit(0)
 	case "near", "far":
-		start, err := launch.CurrentStart()
+		start, err := launch.CurrentInvocation()
 		start.Open = map[string]syscall.Conn{"api": d.listen.(syscall.Conn)}
 		d.own.Near(word == "near", start)
 		return word, err
@@ -336,7 +336,7 @@ func (d *daemon) arm(args []string) error {
 			return err
 		}
 	}
-	start, err := launch.CurrentStart()
+	start, err := launch.CurrentInvocation()
 	if err != nil {
 		return err
 	}

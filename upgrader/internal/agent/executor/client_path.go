@@ -46,7 +46,7 @@ func (o *Outage) recordPath(ctx context.Context, service string, tested []string
 		if err := o.warnOfHop(ctx, hopFault{service: s.Name, host: o.Self.Name, unchecked: report.Unknown}); err != nil {
 			return err
 		}
-		if passed := report.Checks.With(clientcheck.Passed); len(passed) > 0 {
+		if passed := report.Checks.With(clientcheck.CheckPassed); len(passed) > 0 {
 			hops = append(hops, journal.Hop{Service: s.Name, Checks: passed})
 		}
 	}
@@ -72,10 +72,10 @@ func (o *Outage) balancerHops(ctx context.Context) (hops []journal.Hop) {
 		balancers = map[string][]string{o.Self.ID: own}
 	}
 	answers := local.AskAll(balancers, func(id string) (hops []journal.Hop, keep bool) {
-		leadsHere := func(c clientcheck.Check) bool { return len(c.Servers) == 1 && o.hasAddress(c.Servers[0], id) }
+		leadsHere := func(c clientcheck.ClientCheck) bool { return len(c.Servers) == 1 && o.hasAddress(c.Servers[0], id) }
 		for _, service := range balancers[id] {
 			report, _ := o.Monitor.AskClients(ctx, id, service, nil)
-			if passed := report.Checks.With(clientcheck.Passed).Where(leadsHere); len(passed) > 0 {
+			if passed := report.Checks.With(clientcheck.CheckPassed).Where(leadsHere); len(passed) > 0 {
 				hops = append(hops, journal.Hop{Member: id, Service: service, Checks: passed})
 			}
 		}
@@ -121,7 +121,7 @@ func (o *Outage) deafPeers(ctx context.Context, service string, healthy bool, fa
 	var certain []string
 	for _, id := range slices.Sorted(maps.Keys(faults)) {
 		avoid[id] = true
-		if len(faults[id].lost.With(clientcheck.Failed, clientcheck.Refused)) > 0 {
+		if len(faults[id].lost.With(clientcheck.CheckFailed, clientcheck.CheckRefused)) > 0 {
 			certain = append(certain, faults[id].String())
 		}
 	}
@@ -187,7 +187,7 @@ func (o *Outage) awaitHop(ctx context.Context, hop journal.Hop, leader string) e
 		if len(fault.lost) == 0 {
 			return true, o.warnOfHop(ctx, fault)
 		}
-		refused := len(fault.lost.With(clientcheck.Refused)) > 0 // further tries could lock the account
+		refused := len(fault.lost.With(clientcheck.CheckRefused)) > 0 // further tries could lock the account
 		return refused, step.Failure(fault.String())
 	})
 }
@@ -195,7 +195,7 @@ func (o *Outage) awaitHop(ctx context.Context, hop journal.Hop, leader string) e
 // hopFault holds the checks that a hop has lost, if any.
 type hopFault struct {
 	service, host string
-	lost          clientcheck.List
+	lost          clientcheck.CheckList
 	unchecked     string // why the hop is left out
 }
 
@@ -219,16 +219,16 @@ func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string)
 	if err != nil {
 		report.Unknown = ledger.Brief(err)
 	}
-	failed, passed := report.Checks.With(clientcheck.Failures...), report.Checks.With(clientcheck.Passed)
+	failed, passed := report.Checks.With(clientcheck.CheckFailures...), report.Checks.With(clientcheck.CheckPassed)
 	switch {
 	case report.Unsupported:
 		fault.unchecked = report.Unknown
 	case report.Unknown != "":
-		fault.lost = clientcheck.List{{Step: "the run of the client checks", Result: clientcheck.Unreached, Detail: report.Unknown}}
+		fault.lost = clientcheck.CheckList{{Step: "the run of the client checks", Result: clientcheck.CheckUnreached, Detail: report.Unknown}}
 	case hop.Member != "":
 		fault.lost = slices.Concat(failed, o.stillLeadHere(passed, id)).Where(hop.Checks.Has)
 	default:
-		fault.lost = failed.Where(func(c clientcheck.Check) bool {
+		fault.lost = failed.Where(func(c clientcheck.ClientCheck) bool {
 			passesNowhere := hop.Checks.HasStep(c) && !passed.HasStep(c)
 			return hop.Checks.Has(c) || passesNowhere
 		})
@@ -237,10 +237,10 @@ func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string)
 }
 
 // stillLeadHere fails the checks of a member's balancer that the old leader may have answered.
-func (o *Outage) stillLeadHere(passed clientcheck.List, member string) (failed clientcheck.List) {
+func (o *Outage) stillLeadHere(passed clientcheck.CheckList, member string) (failed clientcheck.CheckList) {
 	for _, c := range passed {
 		if slices.ContainsFunc(c.Servers, func(server string) bool { return o.hasAddress(server, member) && o.pathHasPort(server) }) {
-			c.Result = clientcheck.Unreached
+			c.Result = clientcheck.CheckUnreached
 			c.Detail = "the balancer still sends its clients to " + o.Self.Name
 			failed = append(failed, c)
 		}
@@ -252,7 +252,7 @@ func (o *Outage) stillLeadHere(passed clientcheck.List, member string) (failed c
 func (o *Outage) pathHasPort(server string) bool {
 	_, port, _ := net.SplitHostPort(server)
 	return slices.ContainsFunc(o.path().Hops, func(hop journal.Hop) bool {
-		atPort := func(c clientcheck.Check) bool { return strings.HasSuffix(c.Target, ":"+port) }
+		atPort := func(c clientcheck.ClientCheck) bool { return strings.HasSuffix(c.Target, ":"+port) }
 		return hop.Member == "" && slices.ContainsFunc(hop.Checks, atPort)
 	})
 }

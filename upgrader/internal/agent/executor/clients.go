@@ -57,7 +57,7 @@ func (t *Turn) expectClientsOf(ctx context.Context, service string) error {
 			return true, step.FinalIfRefused(err)
 		case blind.New && !repairs && t.Monitor.WasHealthy(service):
 			why := fmt.Sprintf("the client checks of %s no longer run: %s; repair that, or add %s=all to %s/%[1]s.env",
-				service, blind.Why, clientcheck.SkipKey, records.EnvDir)
+				service, blind.Why, clientcheck.CheckSkipKey, records.EnvDir)
 			return false, step.Blameless(step.Failure(why))
 		}
 		return true, t.warn(ctx, "only its probe judges "+service+", because no client check could run: "+blind.Why)
@@ -87,13 +87,13 @@ func (o *Outage) warn(ctx context.Context, warning string) error {
 }
 
 // clientLosses holds the failed checks by service.
-type clientLosses map[string]clientcheck.List
+type clientLosses map[string]clientcheck.CheckList
 
 // culprits returns the services that fail their clients themselves. If there is none, it returns those whose back ends may be the cause.
 func (l clientLosses) culprits() (services []string, certain bool) {
 	all := slices.Sorted(maps.Keys(l))
 	for _, service := range all {
-		if len(l[service].With(clientcheck.Failed, clientcheck.Refused)) > 0 {
+		if len(l[service].With(clientcheck.CheckFailed, clientcheck.CheckRefused)) > 0 {
 			services = append(services, service)
 		}
 	}
@@ -113,7 +113,7 @@ func (l clientLosses) full() (services []string) {
 	return services
 }
 
-func (t *Turn) lostClients(ctx context.Context, services []string, blame ...clientcheck.Result) (clientLosses, error) {
+func (t *Turn) lostClients(ctx context.Context, services []string, blame ...clientcheck.CheckResult) (clientLosses, error) {
 	losses := clientLosses{}
 	for _, service := range services {
 		lost, err := t.Monitor.LostClients(ctx, service, monitor.Comparison{Run: t.Upgrade.ID, Blame: blame})
@@ -165,7 +165,7 @@ func (t *Turn) awaitClients(ctx context.Context) error {
 		return fullFailure(failure)
 	}
 	t.Journal.Ill = local.AppendMissing(t.Journal.Ill, culprits...)
-	if _, err := t.lostClients(ctx, culprits, clientcheck.Failures...); err != nil {
+	if _, err := t.lostClients(ctx, culprits, clientcheck.CheckFailures...); err != nil {
 		return err
 	}
 	if _, _, err := t.Monitor.ProbeAll(ctx); step.Retryable(err) { // for the member's report

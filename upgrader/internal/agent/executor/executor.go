@@ -46,8 +46,8 @@ type Executor struct {
 	clearedFor Scope      // the services that this survey covered
 }
 
-// New returns an Executor that answers other members. kinds is keyed by spec.Kind.ID.
-func New(c *local.Config, mon *monitor.Monitor, kinds map[string]Kind) *Executor {
+// NewExecutor returns an Executor that answers other members. kinds is keyed by spec.Kind.ID.
+func NewExecutor(c *local.Config, mon *monitor.Monitor, kinds map[string]Kind) *Executor {
 	e := &Executor{Config: c, Monitor: mon, kinds: kinds,
 		tasks: map[lane]*Task{}, onceTasks: map[string]*Task{}, hostBusy: make(chan struct{}, 1)}
 	local.Handle(c.Cluster, pathOnce, e.answerOnce)

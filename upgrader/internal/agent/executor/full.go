@@ -23,7 +23,7 @@ func (t *Turn) NoteFull(ctx context.Context) error {
 		return err
 	}
 	for _, s := range services {
-		q := monitor.Question{Service: s.Name, Clients: monitor.Comparison{Run: t.Upgrade.ID}}
+		q := monitor.ProbeQuestion{Service: s.Name, Clients: monitor.Comparison{Run: t.Upgrade.ID}}
 		answer, err := t.Monitor.AskHost(ctx, t.Self.ID, s.Timeout, q)
 		if err != nil {
 			return step.FinalIfRefused(err)

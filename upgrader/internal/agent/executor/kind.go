@@ -22,7 +22,7 @@ type Kind interface {
 	// HostFindings returns those of one host that answers, in a run with the trait TakesHost. now is a survey of its neighbours.
 	HostFindings(ctx context.Context, up *model.Upgrade, m model.Member, now rollout.Observed) []model.Finding
 	// Try makes this host's checks for an operator, without recording the result.
-	Try(ctx context.Context, up *model.Upgrade) trial.Result
+	Try(ctx context.Context, up *model.Upgrade) trial.TrialResult
 	// Survey returns the health of the hosts, by which the tables choose the next one.
 	Survey(ctx context.Context, t *Task) drive.Survey
 	// Work returns the work of an effect outside a turn, or nil if the kind has no such effect.
@@ -43,7 +43,7 @@ func (BaseKind) HostFindings(context.Context, *model.Upgrade, model.Member, roll
 }
 
 // Try passes.
-func (BaseKind) Try(context.Context, *model.Upgrade) trial.Result { return trial.Result{} }
+func (BaseKind) Try(context.Context, *model.Upgrade) trial.TrialResult { return trial.TrialResult{} }
 
 // Survey asks every member, and probes every instance. In a dispatched run, each host probes its neighbours itself.
 func (BaseKind) Survey(ctx context.Context, t *Task) drive.Survey {
@@ -83,7 +83,7 @@ func (t *Task) ping(ctx context.Context) drive.Survey {
 	p := t.Picture
 	var due []string
 	for _, row := range p.Upgrade.Members {
-		if dispatch.Due(p.Upgrade, row) {
+		if dispatch.DueForTurn(p.Upgrade, row) {
 			due = append(due, row.ID)
 		}
 	}

@@ -34,7 +34,7 @@ type Single struct {
 	Build   model.ServiceBuild
 	Image   string // the package's image, whose manifest has the commands of this turn
 	Journal journal.Service
-	Before  monitor.Answers // the last survey before the stop
+	Before  monitor.ProbeAnswers // the last survey before the stop
 }
 
 // OutageOf returns the outage of one service. The caller reserves the instance, and reads its journal.
@@ -134,12 +134,12 @@ func (o *Outage) stopsLate(service string) bool {
 
 // CheckKilled returns a failure if a service was killed during its stop. That ends the run, because the same kill
 // could lose data on every host. Runs that may have to kill an unhealthy instance are exempt.
-func (o *Outage) CheckKilled(service, how string) error {
+func (o *Outage) CheckKilled(name, how string) error {
 	if how == "" || slices.Contains(o.Options.Ignore, pass.FindingUnit) || slices.Contains(o.Options.Ignore, model.IgnoreUnhealthy) {
 		return nil
 	}
 	return step.Failure(fmt.Sprintf("%s did not stop cleanly (%s), and may have lost data or requests: "+
-		"check it, remove the cause, and start again, or accept that with --ignore unit", service, how))
+		"check it, remove the cause, and start again, or accept that with --ignore unit", name, how))
 }
 
 // Start starts every stopped service and runs the pending after-start commands, even if one fails. It returns

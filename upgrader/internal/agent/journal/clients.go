@@ -11,23 +11,23 @@ import (
 type Clients struct {
 	Before []ClientsBefore `json:"before,omitempty"` // the oldest first
 	// Lost holds the checks that keep the instance unhealthy, until they pass or are skipped.
-	Lost clientcheck.List `json:"lost,omitempty"`
+	Lost clientcheck.CheckList `json:"lost,omitempty"`
 	// Worked holds the checks that have passed at any time, and that the recipe still lists.
-	Worked clientcheck.List `json:"worked,omitempty"`
+	Worked clientcheck.CheckList `json:"worked,omitempty"`
 	// Varying holds the presumed checks that have failed outside a run, and so do not count.
-	Varying clientcheck.List `json:"varying,omitempty"`
+	Varying clientcheck.CheckList `json:"varying,omitempty"`
 }
 
 // ClientsBefore holds the checks that had passed before the turn in one run.
 type ClientsBefore struct {
-	Run     string           `json:"run"`
-	Checks  clientcheck.List `json:"checks,omitempty"`
-	Crashes Crashes          `json:"crashes,omitzero"`
+	Run     string                `json:"run"`
+	Checks  clientcheck.CheckList `json:"checks,omitempty"`
+	Crashes Crashes               `json:"crashes,omitzero"`
 }
 
 // Crashes counts the crashes since a turn that an instance has repaired without systemd.
 type Crashes struct {
-	Last  string    `json:"last,omitempty"` // see clientcheck.Check.LastCrash; it may be older than the turn
+	Last  string    `json:"last,omitempty"` // see clientcheck.ClientCheck.LastCrash; it may be older than the turn
 	Count int       `json:"count,omitempty"`
 	Seen  time.Time `json:"seen,omitzero"` // when Count last rose
 }
@@ -58,7 +58,7 @@ type Path struct {
 
 // Hop is an instance on a Path, with the checks that it had passed.
 type Hop struct {
-	Member  string           `json:"member,omitempty"` // of a balancer; "" is the host of the leader
-	Service string           `json:"service"`
-	Checks  clientcheck.List `json:"checks"`
+	Member  string                `json:"member,omitempty"` // of a balancer; "" is the host of the leader
+	Service string                `json:"service"`
+	Checks  clientcheck.CheckList `json:"checks"`
 }

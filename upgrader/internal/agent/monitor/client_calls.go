@@ -22,13 +22,13 @@ const (
 )
 
 type clientsQuestion struct {
-	Service string           `json:"service"`
-	Fresh   clientcheck.List `json:"fresh,omitempty"`
+	Service string                `json:"service"`
+	Fresh   clientcheck.CheckList `json:"fresh,omitempty"`
 }
 
-func (mon *Monitor) answerClients(ctx context.Context, q clientsQuestion) (report clientcheck.Report, err error) {
+func (mon *Monitor) answerClients(ctx context.Context, q clientsQuestion) (report clientcheck.CheckReport, err error) {
 	err = mon.withClients(ctx, q.Service, func(s host.Service, j *journal.Clients) (err error) {
-		maps.DeleteFunc(mon.instance(s.Name).clients.failures, func(_ string, f failure) bool { return q.Fresh.HasStep(f.Check) })
+		maps.DeleteFunc(mon.instance(s.Name).clients.failures, func(_ string, f failure) bool { return q.Fresh.HasStep(f.ClientCheck) })
 		report, err = mon.runAll(ctx, s, j)
 		return err
 	})
@@ -36,19 +36,19 @@ func (mon *Monitor) answerClients(ctx context.Context, q clientsQuestion) (repor
 }
 
 // AskClients runs all client checks of a member's instance. The steps in fresh run even if their password was refused lately.
-func (mon *Monitor) AskClients(ctx context.Context, id, service string, fresh clientcheck.List) (report clientcheck.Report, err error) {
+func (mon *Monitor) AskClients(ctx context.Context, id, service string, fresh clientcheck.CheckList) (report clientcheck.CheckReport, err error) {
 	q := clientsQuestion{service, fresh}
 	if id == mon.Self.ID {
 		return mon.answerClients(ctx, q)
 	}
 	err = mon.CallHost(ctx, id, 0, pathClients, q, &report)
 	if err != nil && model.KindOf(err) == model.NotFound {
-		return clientcheck.Report{Unknown: "that member has an older release, or does not have the service", Unsupported: true}, nil
+		return clientcheck.CheckReport{Unknown: "that member has an older release, or does not have the service", Unsupported: true}, nil
 	}
 	return report, err
 }
 
-// notes are the last clientcheck.Report.Notes of an instance. They are kept, so that a viewer who polls causes no stream of logins.
+// notes are the last clientcheck.CheckReport.Notes of an instance. They are kept, so that a viewer who polls causes no stream of logins.
 type notes struct {
 	lines   []string
 	setting setting
@@ -71,7 +71,7 @@ func (mon *Monitor) answerClientNotes(ctx context.Context, service string) (line
 				return err
 			}
 			lifetime := notesPolls * mon.Poll
-			if slices.ContainsFunc(report.Checks, func(c clientcheck.Check) bool { return c.Costly }) {
+			if slices.ContainsFunc(report.Checks, func(c clientcheck.ClientCheck) bool { return c.Costly }) {
 				lifetime *= 24 * 60
 			}
 			*last = notes{report.Notes(), now, time.Now().Add(lifetime)}
@@ -116,7 +116,7 @@ func (mon *Monitor) ClientFindings(ctx context.Context, members map[string]model
 	all := local.AskAll(services, func(service string) (map[string][]string, bool) { return mon.ClientNotes(ctx, members, service), true })
 	var found []model.Finding
 	for _, service := range slices.Sorted(maps.Keys(all)) {
-		for _, line := range clientcheck.Few(clientcheck.MergeNotes(all[service])) {
+		for _, line := range clientcheck.FewNotes(clientcheck.MergeNotes(all[service])) {
 			found = append(found, model.Finding{Name: FindingClients, Severity: model.Advice, What: service + " " + line})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // This file counts the crashes that systemd does not see, because Patroni, a postmaster or nginx's master starts the next process.
 
-func lastCrash(checks clientcheck.List) string {
+func lastCrash(checks clientcheck.CheckList) string {
 	for _, c := range checks {
 		if c.LastCrash != "" {
 			return c.LastCrash
@@ -20,7 +20,7 @@ func lastCrash(checks clientcheck.List) string {
 }
 
 // noteCrash records a crash that is new. One in the turn does not count, since its stop or its reboot may be the cause.
-func noteCrash(c *journal.Crashes, checks clientcheck.List, afterTurn bool) {
+func noteCrash(c *journal.Crashes, checks clientcheck.CheckList, afterTurn bool) {
 	last := lastCrash(checks)
 	if last == "" || last == c.Last {
 		return

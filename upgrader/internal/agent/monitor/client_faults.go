@@ -34,10 +34,10 @@ type review struct {
 }
 
 // runAll runs all checks of an instance but those in skip, and records those that work.
-func (mon *Monitor) runAll(ctx context.Context, s host.Service, j *journal.Clients, skip ...clientcheck.Check) (clientcheck.Report, error) {
+func (mon *Monitor) runAll(ctx context.Context, s host.Service, j *journal.Clients, skip ...clientcheck.ClientCheck) (clientcheck.CheckReport, error) {
 	in := mon.instance(s.Name)
 	now := mon.settingOf(in)
-	report, err := mon.runChecks(ctx, s, nil, clientcheck.List(skip).Names()...)
+	report, err := mon.runChecks(ctx, s, nil, clientcheck.CheckList(skip).Names()...)
 	if err != nil {
 		return report, err
 	}
@@ -47,7 +47,7 @@ func (mon *Monitor) runAll(ctx context.Context, s host.Service, j *journal.Clien
 	case report.Unsupported:
 		j.Worked = nil
 	case report.Unknown == "":
-		j.Worked = j.Worked.Where(report.Checks.Union(skip).Has).Union(report.Checks.With(clientcheck.Passed))
+		j.Worked = j.Worked.Where(report.Checks.Union(skip).Has).Union(report.Checks.With(clientcheck.CheckPassed))
 	}
 	return report, nil
 }
@@ -58,7 +58,7 @@ func (mon *Monitor) listChecks(ctx context.Context, s host.Service, j *journal.C
 	if r := in.clients.review; r.listed && r.files == mon.settingOf(in).files {
 		return nil
 	}
-	report, err := mon.runAll(ctx, s, j, j.Worked.Where(func(c clientcheck.Check) bool { return c.Costly })...)
+	report, err := mon.runAll(ctx, s, j, j.Worked.Where(func(c clientcheck.ClientCheck) bool { return c.Costly })...)
 	noteVarying(j, report.Checks)
 	return err
 }
@@ -76,7 +76,7 @@ func (mon *Monitor) learnOnce(ctx context.Context, in *instance, s host.Service)
 func (mon *Monitor) learnClients(ctx context.Context, service string) {
 	err := mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) error {
 		for _, f := range mon.instance(service).clients.failures {
-			if f.Result == clientcheck.Refused && time.Since(f.at) < refusalPolls*mon.Poll {
+			if f.Result == clientcheck.CheckRefused && time.Since(f.at) < refusalPolls*mon.Poll {
 				return nil
 			}
 		}
@@ -88,7 +88,7 @@ func (mon *Monitor) learnClients(ctx context.Context, service string) {
 }
 
 // reviewClients returns the checks that have worked, and fail now.
-func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed clientcheck.List, err error) {
+func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed clientcheck.CheckList, err error) {
 	err = mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) error {
 		if err := mon.listChecks(ctx, s, j); err != nil {
 			return err
@@ -96,7 +96,7 @@ func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed c
 		in := mon.instance(service)
 		last, process := &in.clients.review, mon.settingOf(in).process
 		outdated := last.process != process || time.Since(last.at) >= reviewPolls*mon.Poll
-		due := j.Worked.Where(func(c clientcheck.Check) bool {
+		due := j.Worked.Where(func(c clientcheck.ClientCheck) bool {
 			_, hasFailed := in.clients.failures[c.Name()]
 			return !c.Costly && !c.Optional && (outdated || hasFailed)
 		})
@@ -105,7 +105,7 @@ func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed c
 			last.process = process
 			last.at = time.Now()
 		}
-		failed = checks.With(clientcheck.Failures...)
+		failed = checks.With(clientcheck.CheckFailures...)
 		return err
 	})
 	return failed, err
@@ -113,7 +113,7 @@ func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed c
 
 // WorkingChecks returns the client checks of an instance that passed when they last ran. It first reviews them, unless the instance is
 // unhealthy or its host is out.
-func (mon *Monitor) WorkingChecks(ctx context.Context, service string) (working clientcheck.List, err error) {
+func (mon *Monitor) WorkingChecks(ctx context.Context, service string) (working clientcheck.CheckList, err error) {
 	p, err := mon.Ledger().Look()
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (mon *Monitor) WorkingChecks(ctx context.Context, service string) (working 
 		}
 	}
 	err = mon.withClients(ctx, service, func(_ host.Service, j *journal.Clients) error {
-		working = j.Worked.Where(func(c clientcheck.Check) bool {
+		working = j.Worked.Where(func(c clientcheck.ClientCheck) bool {
 			_, hasFailed := mon.instance(service).clients.failures[c.Name()]
 			return !hasFailed
 		})

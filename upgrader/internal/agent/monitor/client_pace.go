@@ -14,7 +14,7 @@ import (
 
 // failure is the last result of a check that has not passed since.
 type failure struct {
-	clientcheck.Check
+	clientcheck.ClientCheck
 	setting setting
 	at      time.Time
 	count   int // in a row, with this result and setting
@@ -42,7 +42,7 @@ const (
 
 // stands reports whether a failure is returned in place of a new result. expected is set if the check has once passed.
 func (f failure) stands(now setting, expected bool, poll time.Duration) bool {
-	refused := f.Result == clientcheck.Refused
+	refused := f.Result == clientcheck.CheckRefused
 	doublings := min(f.count-1, 7)
 	var polls int
 	switch {
@@ -58,27 +58,27 @@ func (f failure) stands(now setting, expected bool, poll time.Duration) bool {
 }
 
 // runChecks runs the expected checks, or if that is nil, all but those in skip. The caller holds the lock of the instance's clients.
-func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clientcheck.List, skip ...string) (
-	report clientcheck.Report, err error) {
+func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clientcheck.CheckList, skip ...string) (
+	report clientcheck.CheckReport, err error) {
 	in := mon.instance(s.Name)
 	c, now := &in.clients, mon.settingOf(in)
-	var standing clientcheck.List
+	var standing clientcheck.CheckList
 	for _, name := range slices.Sorted(maps.Keys(c.failures)) {
 		f := c.failures[name]
-		if (expected == nil || expected.Has(f.Check)) && f.stands(now, expected != nil, mon.Poll) {
-			standing = append(standing, f.Check)
+		if (expected == nil || expected.Has(f.ClientCheck)) && f.stands(now, expected != nil, mon.Poll) {
+			standing = append(standing, f.ClientCheck)
 		}
 	}
 	due := expected.Without(standing)
 	if expected == nil || len(due) > 0 {
-		report, err = mon.Host.TryClients(ctx, s.Name, clientcheck.Selection{Only: due.Names(), Except: append(standing.Names(), skip...)})
+		report, err = mon.Host.TryClients(ctx, s.Name, clientcheck.CheckSelection{Only: due.Names(), Except: append(standing.Names(), skip...)})
 		if err != nil {
 			return report, err
 		}
 	}
 	if report.Unknown != "" {
 		for _, one := range due {
-			one.Result = clientcheck.Unreached
+			one.Result = clientcheck.CheckUnreached
 			one.Detail = report.Unknown
 			report.Checks = append(report.Checks, one)
 		}
@@ -86,21 +86,21 @@ func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clie
 	c.remember(report.Checks, now)
 	report.Checks = append(report.Checks, standing...)
 	order := expected.Names() // a message names the first, and a recipe lists the earliest step first
-	slices.SortStableFunc(report.Checks, func(a, b clientcheck.Check) int {
+	slices.SortStableFunc(report.Checks, func(a, b clientcheck.ClientCheck) int {
 		return slices.Index(order, a.Name()) - slices.Index(order, b.Name())
 	})
 	return report, nil
 }
 
-func (c *clients) remember(checks clientcheck.List, now setting) {
+func (c *clients) remember(checks clientcheck.CheckList, now setting) {
 	if c.failures == nil {
 		c.failures = map[string]failure{}
 	}
-	for _, one := range checks.With(clientcheck.Passed, clientcheck.Untried) {
+	for _, one := range checks.With(clientcheck.CheckPassed, clientcheck.CheckUntried) {
 		delete(c.failures, one.Name())
 	}
-	for _, one := range checks.With(clientcheck.Failures...) {
-		f := failure{Check: one, setting: now, at: time.Now(), count: 1}
+	for _, one := range checks.With(clientcheck.CheckFailures...) {
+		f := failure{ClientCheck: one, setting: now, at: time.Now(), count: 1}
 		if last := c.failures[one.Name()]; last.setting == now && last.Result == one.Result {
 			f.count += last.count
 		}

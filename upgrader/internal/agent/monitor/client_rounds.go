@@ -15,7 +15,7 @@ type round struct {
 	repeated bool // see Comparison
 	setting  setting
 	expires  time.Time
-	passed   clientcheck.List
+	passed   clientcheck.CheckList
 }
 
 // The times for which the passes of a round count, in units of Config.Poll.
@@ -26,7 +26,7 @@ const (
 )
 
 // continueRound is repeat for the expected checks that have not passed in the present round.
-func (mon *Monitor) continueRound(ctx context.Context, s host.Service, q Comparison, expected clientcheck.List) (clientcheck.List, error) {
+func (mon *Monitor) continueRound(ctx context.Context, s host.Service, q Comparison, expected clientcheck.CheckList) (clientcheck.CheckList, error) {
 	in := mon.instance(s.Name)
 	r, now := &in.clients.round, mon.settingOf(in)
 	continues := r.run == q.Run && r.repeated == q.Repeated && r.setting == now && time.Now().Before(r.expires)
@@ -34,9 +34,9 @@ func (mon *Monitor) continueRound(ctx context.Context, s host.Service, q Compari
 		*r = round{run: q.Run, repeated: q.Repeated, setting: now, expires: time.Now().Add(roundPolls * mon.Poll)}
 	}
 	checks, err := mon.repeat(ctx, s, expected.Without(r.passed))
-	r.passed = r.passed.Union(checks.With(clientcheck.Passed))
+	r.passed = r.passed.Union(checks.With(clientcheck.CheckPassed))
 	switch {
-	case len(checks.With(clientcheck.Failures...)) > 0:
+	case len(checks.With(clientcheck.CheckFailures...)) > 0:
 	case continues && q.Repeated && len(checks) > 0:
 		r.expires = time.Now().Add(settledPolls * mon.Poll)
 	default:

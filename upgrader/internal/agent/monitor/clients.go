@@ -103,18 +103,18 @@ func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clien
 }
 
 // noteVarying records the presumed checks that fail although no update is known to have broken them.
-func noteVarying(j *journal.Clients, checks clientcheck.List) {
-	failed := checks.With(clientcheck.Failures...).Where(func(c clientcheck.Check) bool { return c.Presumed })
+func noteVarying(j *journal.Clients, checks clientcheck.CheckList) {
+	failed := checks.With(clientcheck.CheckFailures...).Where(func(c clientcheck.ClientCheck) bool { return c.Presumed })
 	j.Varying = j.Varying.Union(failed.Without(j.Lost))
 }
 
 // passing returns the checks that pass in one of two tries. A single slow answer must not take a check out of a whole run.
 func (mon *Monitor) passing(ctx context.Context, s host.Service, j *journal.Clients) (
-	passed clientcheck.List, last clientcheck.Report, err error) {
+	passed clientcheck.CheckList, last clientcheck.CheckReport, err error) {
 	for range 2 {
 		last, err = mon.runAll(ctx, s, j, passed...)
-		passed = passed.Union(last.Checks.With(clientcheck.Passed))
-		failed := last.Checks.With(clientcheck.Failed, clientcheck.Unreached).Where(func(c clientcheck.Check) bool { return !c.Optional })
+		passed = passed.Union(last.Checks.With(clientcheck.CheckPassed))
+		failed := last.Checks.With(clientcheck.CheckFailed, clientcheck.CheckUnreached).Where(func(c clientcheck.ClientCheck) bool { return !c.Optional })
 		if err != nil || last.Unknown == "" && len(failed) == 0 {
 			return passed, last, err
 		}
@@ -127,19 +127,19 @@ func (mon *Monitor) passing(ctx context.Context, s host.Service, j *journal.Clie
 type Comparison struct {
 	Run string `json:"run,omitempty"` // the last turn stands in for one that is not on record
 	// Blame holds the results that are the instance's fault. It is unhealthy until those checks pass again.
-	Blame []clientcheck.Result `json:"blame,omitempty"`
+	Blame []clientcheck.CheckResult `json:"blame,omitempty"`
 	// Repeated leaves the costly checks out. If the host has had no turn in the run, the first such comparison stands in for it.
 	Repeated bool `json:"repeated,omitempty"`
 }
 
 // AfterTurn returns the Comparison for a bake or a soak. By then a person may have changed a password, or a back end may be down.
 func AfterTurn(run string) Comparison {
-	return Comparison{Run: run, Blame: []clientcheck.Result{clientcheck.Failed}, Repeated: true}
+	return Comparison{Run: run, Blame: []clientcheck.CheckResult{clientcheck.CheckFailed}, Repeated: true}
 }
 
 // Losses is the result of a Comparison.
 type Losses struct {
-	Checks  clientcheck.List
+	Checks  clientcheck.CheckList
 	crashes journal.Crashes
 }
 
@@ -157,10 +157,10 @@ func (mon *Monitor) LostClients(ctx context.Context, service string, q Compariso
 			i = len(j.Before) - 1
 		}
 		before := &j.Before[i]
-		expected := before.Checks.Where(func(c clientcheck.Check) bool { return !q.Repeated || !c.Costly })
+		expected := before.Checks.Where(func(c clientcheck.ClientCheck) bool { return !q.Repeated || !c.Costly })
 		checks, err := mon.continueRound(ctx, s, q, expected)
 		noteCrash(&before.Crashes, checks, q.Repeated)
-		lost = Losses{checks.With(clientcheck.Failures...), before.Crashes}
+		lost = Losses{checks.With(clientcheck.CheckFailures...), before.Crashes}
 		j.Lost = j.Lost.Union(checks.With(q.Blame...).Without(checks.Full()))
 		return err
 	})
@@ -168,7 +168,7 @@ func (mon *Monitor) LostClients(ctx context.Context, service string, q Compariso
 }
 
 // repeat runs some checks again. It returns those that pass, or fail for another reason than a drain.
-func (mon *Monitor) repeat(ctx context.Context, s host.Service, expected clientcheck.List) (clientcheck.List, error) {
+func (mon *Monitor) repeat(ctx context.Context, s host.Service, expected clientcheck.CheckList) (clientcheck.CheckList, error) {
 	if len(expected) == 0 {
 		return nil, nil
 	}
@@ -177,12 +177,12 @@ func (mon *Monitor) repeat(ctx context.Context, s host.Service, expected clientc
 		return nil, err
 	}
 	report, err := mon.runChecks(ctx, s, expected)
-	return slices.Concat(report.Checks.With(results...), report.Checks.With(clientcheck.Passed)), err
+	return slices.Concat(report.Checks.With(results...), report.Checks.With(clientcheck.CheckPassed)), err
 }
 
 // visibleFailures returns the results that the present drains of this host cannot have caused.
-func (mon *Monitor) visibleFailures(ctx context.Context, s host.Service) ([]clientcheck.Result, error) {
-	results := clientcheck.Failures
+func (mon *Monitor) visibleFailures(ctx context.Context, s host.Service) ([]clientcheck.CheckResult, error) {
+	results := clientcheck.CheckFailures
 	all, err := mon.Host.Services(ctx)
 	for _, other := range all {
 		switch j, err := mon.Journals().ReadService(other.Name); {
@@ -192,7 +192,7 @@ func (mon *Monitor) visibleFailures(ctx context.Context, s host.Service) ([]clie
 		case other.Name == s.Name && s.CustomDrain:
 			return nil, nil
 		case other.Name != s.Name && (other.CustomDrain || recipes.Balances(s.Recipe)):
-			results = []clientcheck.Result{clientcheck.Failed, clientcheck.Refused}
+			results = []clientcheck.CheckResult{clientcheck.CheckFailed, clientcheck.CheckRefused}
 		}
 	}
 	return results, err
@@ -210,10 +210,10 @@ func (mon *Monitor) unserved(ctx context.Context, s host.Service, got host.Probe
 	if j, err := mon.Journals().ReadClients(s.Name); err == nil && len(j.Lost) == 0 { // a probe does not wait for other checks
 		return ""
 	}
-	var lost clientcheck.List
+	var lost clientcheck.CheckList
 	err := mon.withClients(ctx, s.Name, func(s host.Service, j *journal.Clients) error {
 		checks, err := mon.repeat(ctx, s, j.Lost)
-		lost = checks.With(clientcheck.Failures...)
+		lost = checks.With(clientcheck.CheckFailures...)
 		if len(lost) < len(j.Lost) {
 			j.Lost = lost
 		}
@@ -229,16 +229,16 @@ func (mon *Monitor) unserved(ctx context.Context, s host.Service, got host.Probe
 }
 
 // DescribeLost describes checks that had passed before a turn.
-func DescribeLost(lost clientcheck.List) string {
+func DescribeLost(lost clientcheck.CheckList) string {
 	return "its clients were served before the turn, but now " + lost.String()
 }
 
 // lostRemedy says what root can do about checks that no update has broken.
-func lostRemedy(service string, lost clientcheck.List) string {
+func lostRemedy(service string, lost clientcheck.CheckList) string {
 	if len(lost.Full()) == len(lost) {
 		return "raise that limit, or wait until the load has passed"
 	}
-	if len(lost.With(clientcheck.Refused)) > 0 {
+	if len(lost.With(clientcheck.CheckRefused)) > 0 {
 		return fmt.Sprintf("if you have changed the password, correct it in %s/%s.env; after another repair, touch that file",
 			records.EnvDir, service)
 	}
@@ -247,11 +247,11 @@ func lostRemedy(service string, lost clientcheck.List) string {
 		targets = local.AppendMissing(targets, c.Target)
 	}
 	targets = targets[:min(len(targets), 3)]
-	return fmt.Sprintf("if that is meant, add %s=%q to %s/%s.env", clientcheck.SkipKey, strings.Join(targets, " "), records.EnvDir, service)
+	return fmt.Sprintf("if that is meant, add %s=%q to %s/%s.env", clientcheck.CheckSkipKey, strings.Join(targets, " "), records.EnvDir, service)
 }
 
 // addLostClients completes the answer about an instance that passes its probe.
-func (mon *Monitor) addLostClients(ctx context.Context, answer *Answer, q Comparison) error {
+func (mon *Monitor) addLostClients(ctx context.Context, answer *ProbeAnswer, q Comparison) error {
 	lost, err := mon.LostClients(ctx, answer.Service, q)
 	if err != nil {
 		return err

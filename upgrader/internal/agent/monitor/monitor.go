@@ -214,15 +214,15 @@ func (mon *Monitor) BeginTrial(up *model.Upgrade, service string) {
 
 // onTrial returns the image that the current run has installed on this host, or "" if the host has not
 // switched to it yet.
-func (mon *Monitor) onTrial(up *model.Upgrade, service string) string {
+func (mon *Monitor) onTrial(up *model.Upgrade, name string) string {
 	if up == nil || up.Phase == model.PhaseFailed || up.Phase == model.PhaseReverting {
 		return ""
 	}
 	for _, row := range up.Members {
-		if row.ID != mon.Self.ID || row.Service != service {
+		if row.ID != mon.Self.ID || row.Service != name {
 			continue
 		}
-		target := pass.Target(up, row)
+		target := pass.TargetImage(up, row)
 		switchedBefore := row.Step == model.StepSkipped && row.Image != target // by a failed start of this package
 		if row.Step == model.StepProbation || row.Step == model.StepDone || switchedBefore {
 			return target

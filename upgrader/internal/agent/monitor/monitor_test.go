@@ -16,10 +16,10 @@ import (
 )
 
 func checkCases(t *testing.T, base Edit, do func(*Rig) string, each Cases) {
-	CheckCases(t, All(setUp, base), do, each)
+	CheckCases(t, All(monitorSetUp, base), do, each)
 }
 
-func setUp(r *Rig) {
+func monitorSetUp(r *Rig) {
 	mon := New(r.Config)
 	r.Probe = func(service string) error {
 		_, err := mon.Probe(r.Ctx, service)
@@ -132,7 +132,7 @@ func TestProbe_CompanionGetsFailureThreshold(t *testing.T) {
 
 func TestInspect_RunsSafeToStop(t *testing.T) {
 	checkCases(t, func(r *Rig) { r.Services[0].Threshold = 2 }, func(r *Rig) string {
-		answer, err := monitorOf(r).inspect(r.Ctx, Question{Service: "db", Image: "new", Spare: true, Log: true})
+		answer, err := monitorOf(r).inspect(r.Ctx, ProbeQuestion{Service: "db", Image: "new", Spare: true, Log: true})
 		r.Must(err)
 		return fmt.Sprint(r.Calls, answer.Needed, answer.Reason, answer.Fault.Quoted())
 	}, Cases{

@@ -25,8 +25,8 @@ import (
 // pathProbe asks a member to probe its instance of a service now.
 const pathProbe = "/service/probe"
 
-// Question asks a member to probe one instance.
-type Question struct {
+// ProbeQuestion asks a member to probe one instance.
+type ProbeQuestion struct {
 	Service string `json:"service"`
 	Drift   bool   `json:"drift,omitempty"` // also check the service's files for drift
 	// Spare also asks whether the instance is safe to stop, according to the manifest of Image.
@@ -45,25 +45,25 @@ type Question struct {
 	Within time.Duration `json:"within,omitempty"`
 }
 
-// Answer is the answer to a Question.
-type Answer struct {
+// ProbeAnswer is the answer to a ProbeQuestion.
+type ProbeAnswer struct {
 	Reading
 	host.Inspection
 	// Drift lists local changes to the service's files, which a restart does not fix.
 	Drift  []string   `json:"drift,omitempty"`
 	Needed string     `json:"needed,omitempty"` // why safe-to-stop has failed
 	Place  host.Place `json:"place,omitzero"`
-	// LostClients describes the failed checks of Question.Clients. The instance stays healthy unless they are its fault.
+	// LostClients describes the failed checks of ProbeQuestion.Clients. The instance stays healthy unless they are its fault.
 	LostClients string `json:"lost-clients,omitempty"`
 	// TurnsAway is set if the instance has answered one of those checks that it is full, or limits its clients.
 	TurnsAway bool `json:"turns-away,omitempty"`
-	// LostOwnTest is the failure of Question.OwnTest.
+	// LostOwnTest is the failure of ProbeQuestion.OwnTest.
 	LostOwnTest string `json:"lost-own-test,omitempty"`
 
-	Fault model.Fault `json:"fault,omitzero"` // see Question.Log
+	Fault model.Fault `json:"fault,omitzero"` // see ProbeQuestion.Log
 }
 
-func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err error) {
+func (mon *Monitor) inspect(ctx context.Context, q ProbeQuestion) (answer ProbeAnswer, err error) {
 	s, err := mon.Service(ctx, q.Service)
 	if err != nil {
 		return answer, err
@@ -131,20 +131,20 @@ func (mon *Monitor) sharedProbe(ctx context.Context, service string) (Reading, e
 	return mon.instance(service).shared.Get(ctx, func(ctx context.Context) (Reading, error) { return mon.Probe(ctx, service) })
 }
 
-// Answers holds the probe responses of one service's hosts.
-type Answers struct {
+// ProbeAnswers holds the probe responses of one service's hosts.
+type ProbeAnswers struct {
 	drive.Survey
-	ByMember map[string]Answer // by member id
+	ByMember map[string]ProbeAnswer // by member id
 	Silent   map[string]error
 }
 
 // AllHealthy reports whether every host has answered, with a healthy instance.
-func (all Answers) AllHealthy() bool {
+func (all ProbeAnswers) AllHealthy() bool {
 	return len(all.Silent) == 0 && !slices.Contains(slices.Collect(maps.Values(all.Healthy)), false)
 }
 
 // Seen returns the answers about a service as the rule for leases takes them.
-func (all Answers) Seen(service string) lease.Seen {
+func (all ProbeAnswers) Seen(service string) lease.Seen {
 	seen := lease.Seen{Silent: slices.Sorted(maps.Keys(all.Silent)), Unhealthy: map[string][]string{}}
 	for id, healthy := range all.Healthy {
 		if !healthy {
@@ -155,13 +155,13 @@ func (all Answers) Seen(service string) lease.Seen {
 }
 
 // Survey probes every instance of a service.
-func (mon *Monitor) Survey(ctx context.Context, members map[string]model.Member, service string) Answers {
+func (mon *Monitor) Survey(ctx context.Context, members map[string]model.Member, service string) ProbeAnswers {
 	return mon.SurveyEach(ctx, InstancesOf(members, service))
 }
 
 // SurveyEach probes one instance on each of some hosts.
-func (mon *Monitor) SurveyEach(ctx context.Context, instances map[string]model.Instance) Answers {
-	return mon.AskEach(ctx, instances, func(id string) Question { return Question{Service: instances[id].Service} })
+func (mon *Monitor) SurveyEach(ctx context.Context, instances map[string]model.Instance) ProbeAnswers {
+	return mon.AskEach(ctx, instances, func(id string) ProbeQuestion { return ProbeQuestion{Service: instances[id].Service} })
 }
 
 // InstancesOf returns the instances of a service by member ID.
@@ -177,7 +177,7 @@ func InstancesOf(members map[string]model.Member, service string) map[string]mod
 
 // ForRevert treats an instance as healthy if it crashed recently but is serving again. Otherwise a revert
 // would stop it without checking the other instances, although it may be needed for the service's quorum.
-func (all Answers) ForRevert(reverts bool) Answers {
+func (all ProbeAnswers) ForRevert(reverts bool) ProbeAnswers {
 	for id, answer := range all.ByMember {
 		all.Healthy[id] = answer.Healthy || reverts && answer.Serves
 	}
@@ -185,13 +185,13 @@ func (all Answers) ForRevert(reverts bool) Answers {
 }
 
 // Ask sends a probe request to all hosts of its service concurrently.
-func (mon *Monitor) Ask(ctx context.Context, members map[string]model.Member, q Question) Answers {
-	return mon.AskEach(ctx, InstancesOf(members, q.Service), func(string) Question { return q })
+func (mon *Monitor) Ask(ctx context.Context, members map[string]model.Member, q ProbeQuestion) ProbeAnswers {
+	return mon.AskEach(ctx, InstancesOf(members, q.Service), func(string) ProbeQuestion { return q })
 }
 
 // AskEach is like Ask for one instance on each of some hosts.
-func (mon *Monitor) AskEach(ctx context.Context, instances map[string]model.Instance, question func(id string) Question) Answers {
-	all := Answers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, ByMember: map[string]Answer{},
+func (mon *Monitor) AskEach(ctx context.Context, instances map[string]model.Instance, question func(id string) ProbeQuestion) ProbeAnswers {
+	all := ProbeAnswers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, ByMember: map[string]ProbeAnswer{},
 		Silent: map[string]error{}}
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards all
@@ -220,7 +220,7 @@ func (mon *Monitor) AskEach(ctx context.Context, instances map[string]model.Inst
 const askLimit = time.Minute
 
 // AskHost sends a probe request to one host.
-func (mon *Monitor) AskHost(ctx context.Context, id string, timeout time.Duration, q Question) (answer Answer, err error) {
+func (mon *Monitor) AskHost(ctx context.Context, id string, timeout time.Duration, q ProbeQuestion) (answer ProbeAnswer, err error) {
 	if id == mon.Self.ID {
 		return mon.inspect(ctx, q)
 	}

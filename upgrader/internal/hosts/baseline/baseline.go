@@ -40,8 +40,8 @@ type Keeper struct {
 	verdicts   map[string]verdict // by service; see CheckRepaired
 }
 
-// New returns a Keeper that answers other members.
-func New(c *local.Config) *Keeper {
+// NewBaselineKeeper returns a Keeper that answers other members.
+func NewBaselineKeeper(c *local.Config) *Keeper {
 	k := &Keeper{Config: c, started: time.Now(), present: local.NewShared[condition.Condition](), verdicts: map[string]verdict{}}
 	c.Cluster.Handle(PathHostFaults, k.answerHostFaults)
 	local.Handle(c.Cluster, pathHostHeld, k.unacceptedLosses)

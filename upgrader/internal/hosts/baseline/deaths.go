@@ -45,7 +45,7 @@ func (t *tally) add(now condition.Condition) {
 }
 
 // addDeaths adds the services and the other units of the boot that have died twice, however far apart.
-func (e *evidence) addDeaths(deaths map[string]int, services []host.Service) {
+func (e *baselineEvidence) addDeaths(deaths map[string]int, services []host.Service) {
 	for _, name := range slices.Sorted(maps.Keys(deaths)) {
 		was := e.before.Units[name]
 		wasSteady := was.Well && was.Duty == unit.Always && was.Restarts <= 1

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 )
 
-// Health is the state of a first host during a bake, apart from the probes of its services.
-type Health struct {
+// BakeHealth is the state of a first host during a bake, apart from the probes of its services.
+type BakeHealth struct {
 	Faults   string   `json:"faults,omitempty"`   // the losses that are evidence against the patch
 	Units    []string `json:"units,omitempty"`    // the units among them
 	Services []string `json:"services,omitempty"` // the services among them, which have died twice
@@ -28,36 +28,36 @@ type Health struct {
 const bootPolls = 120
 
 // Health compares this host with its baseline for the bake of the run with an ID. A host that had no turn records one now.
-func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
+func (k *Keeper) Health(ctx context.Context, run string) (BakeHealth, error) {
 	now, err := k.System.Condition(ctx)
 	if err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	p, err := k.currentRecords(ctx)
 	if err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	up := p.ByID(run)
 	if up == nil || k.HoldsHost(p) {
-		return Health{Unsure: "it is out for other work, or the run has ended"}, nil
+		return BakeHealth{Unsure: "it is out for other work, or the run has ended"}, nil
 	}
 	earlier, err := k.ranInBake(ctx, up)
 	if err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	last, err := k.Read()
 	if err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	services, err := k.Host.Services(ctx)
 	if err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	if now, err = k.forWatches(ctx, now); err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	if now, err = k.forNewWatch(ctx, up, now); err != nil {
-		return Health{}, err
+		return BakeHealth{}, err
 	}
 	young := time.Since(k.started) < bootPolls*k.Poll
 	w, err := k.changeWatches(now.BootID, func(w *watches) {
@@ -76,9 +76,9 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	})
 	one := w.Runs[run]
 	if err != nil || one == nil || one.Start != up.Runs {
-		return Health{Unsure: "it is starting"}, err
+		return BakeHealth{Unsure: "it is starting"}, err
 	}
-	e := evidence{now: now, before: one.expected(now), justBooted: young && now.BootID != one.Before.BootID}
+	e := baselineEvidence{now: now, before: one.expected(now), justBooted: young && now.BootID != one.Before.BootID}
 	e.addLosses()
 	e.addDown(earlier)
 	e.addDeaths(one.Tally.Deaths, services)
@@ -95,8 +95,8 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	return e.health(lost, one.Crashes), nil
 }
 
-func (e *evidence) health(lost held, crashes []string) Health {
-	h := Health{Faults: natural.List(e.faults, 10), Units: e.units, Services: e.services, Stopped: natural.List(e.stopped, 10),
+func (e *baselineEvidence) health(lost held, crashes []string) BakeHealth {
+	h := BakeHealth{Faults: natural.List(e.faults, 10), Units: e.units, Services: e.services, Stopped: natural.List(e.stopped, 10),
 		ToStart: e.toStart, Unsure: natural.List(e.unsure, 10), Network: natural.List(lost.Network, 10), Crashes: crashes}
 	if len(lost.Other) > 0 {
 		h.Losses = natural.List(lost.all(), 10)
@@ -118,8 +118,8 @@ func (k *Keeper) lasting(lost []string) bool {
 	return time.Since(k.lostSince) >= GracePolls*k.Poll
 }
 
-// evidence sorts the losses of a host by what they say about a patch.
-type evidence struct {
+// baselineEvidence sorts the losses of a host by what they say about a patch.
+type baselineEvidence struct {
 	now, before condition.Condition
 	justBooted  bool
 
@@ -127,7 +127,7 @@ type evidence struct {
 	toStart                                  string
 }
 
-func (e *evidence) addLosses() {
+func (e *baselineEvidence) addLosses() {
 	if e.now.Unknown != "" && e.before.Unknown == "" {
 		e.unsure = append(e.unsure, e.now.Unknown)
 	}
@@ -157,7 +157,7 @@ func (e *evidence) addLosses() {
 	}
 }
 
-func (e *evidence) addDamage(lost condition.Parts) {
+func (e *baselineEvidence) addDamage(lost condition.Parts) {
 	for _, text := range lost.Texts() {
 		if e.disturbed() || lost[text].Learnt {
 			e.unsure = append(e.unsure, text)
@@ -168,10 +168,10 @@ func (e *evidence) addDamage(lost condition.Parts) {
 }
 
 // disturbed reports whether a boot or a stopped unit may explain a loss that belongs to no unit.
-func (e *evidence) disturbed() bool { return e.now.Booting || e.justBooted || e.anyStopped() }
+func (e *baselineEvidence) disturbed() bool { return e.now.Booting || e.justBooted || e.anyStopped() }
 
 // anyStopped also covers the registered services.
-func (e *evidence) anyStopped() bool {
+func (e *baselineEvidence) anyStopped() bool {
 	return len(e.stopped) > 0 || slices.ContainsFunc(e.now.Managed, func(name string) bool {
 		return e.before.Units[name].Well && e.now.Stops[name] == unit.Asked
 	})

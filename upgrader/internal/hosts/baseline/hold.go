@@ -89,7 +89,7 @@ func (k *Keeper) askLosses(ctx context.Context, id, run string) (lost held, err 
 
 // hasNewFix reports whether this host has had its turn in a patch of named packages that is not a repetition. up may be nil.
 func (k *Keeper) hasNewFix(up *model.Upgrade) bool {
-	if !hostrun.Is(up) || len(up.Archive.Hosts.Packages) == 0 || up.Runs > 1 {
+	if !hostrun.IsPatch(up) || len(up.Archive.Hosts.Packages) == 0 || up.Runs > 1 {
 		return false
 	}
 	row := up.Member(k.Self.ID)

@@ -61,7 +61,7 @@ func (r *ran) down(now condition.Condition) (names []string) {
 func describeDown(name string) string { return name + " ran before the updates, and no longer does" }
 
 // addDown stops the clock for the units that were down already at the run's baseline. They are no evidence against that run.
-func (e *evidence) addDown(r ran) {
+func (e *baselineEvidence) addDown(r ran) {
 	for _, name := range r.down(e.now) {
 		if !e.before.Units[name].Well {
 			e.stopped = append(e.stopped, describeDown(name))

@@ -37,7 +37,7 @@ func TestWatch_RetiredUnit(t *testing.T) {
 		for _, now = range c.looks {
 			one.noteSurvivors(now)
 		}
-		e := evidence{now: now, before: one.expected(now)}
+		e := baselineEvidence{now: now, before: one.expected(now)}
 		e.addLosses()
 		if held := one.holding(now); len(e.faults) != c.faults || len(e.stopped) != c.stopped || len(held) > 0 {
 			t.Errorf("%s: faults %q, stopped %q, losses %v", name, e.faults, e.stopped, held)

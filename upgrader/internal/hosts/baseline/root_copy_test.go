@@ -13,7 +13,7 @@ import (
 func TestSaveWithRoot_RetriesAfterPause(t *testing.T) {
 	fails := func(err error) rig.Edit { return func(r *rig.Rig) { r.Errs["keep note"] = err } }
 	rig.CheckCases(t, rig.AsIs, func(r *rig.Rig) string {
-		k := New(r.Config)
+		k := NewBaselineKeeper(r.Config)
 		var saved []bool
 		for _, pause := range []time.Duration{0, time.Second, time.Minute} {
 			time.Sleep(pause)

@@ -157,7 +157,7 @@ func (v *Comparison) addShared(f sharedFault) {
 }
 
 // addShared needs the other losses. Work on the other holder may be the cause, and is no evidence against the patch.
-func (e *evidence) addShared(f sharedFault, p ledger.Picture) {
+func (e *baselineEvidence) addShared(f sharedFault, p ledger.Picture) {
 	if f.text == "" {
 		return
 	}

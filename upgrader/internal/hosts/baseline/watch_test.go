@@ -58,7 +58,7 @@ func TestEvidence_UnitWasFlaky(t *testing.T) {
 	with := func(s unit.Summary) condition.Condition {
 		return condition.Condition{Units: map[string]unit.Summary{"a.service": s}}
 	}
-	e := evidence{before: with(unit.Summary{Duty: unit.Always, Well: true, Restarts: 5}), now: with(unit.Summary{Settling: true, Restarts: 8})}
+	e := baselineEvidence{before: with(unit.Summary{Duty: unit.Always, Well: true, Restarts: 5}), now: with(unit.Summary{Settling: true, Restarts: 8})}
 	e.addLosses()
 	if len(e.faults) > 0 || len(e.unsure) != 1 {
 		t.Errorf("faults %q, unsure %q", e.faults, e.unsure)

@@ -13,14 +13,14 @@ import (
 // addressPolls is the interval at which the sole holder of a floating address asks the other members, in units of Config.Poll.
 const addressPolls = 30
 
-// addressWatch finds the floating addresses that this host shares for longer than a takeover lasts. Only WatchStatus uses it.
-type addressWatch struct {
+// inventoryAddressWatch finds the floating addresses that this host shares for longer than a takeover lasts. Only WatchStatus uses it.
+type inventoryAddressWatch struct {
 	due  time.Time
 	seen []model.SharedAddress // at the last look
 }
 
 // watchAddresses updates w.shared if a look is due. A host without a floating address asks nobody.
-func (w *Watcher) watchAddresses(ctx context.Context, watch *addressWatch) {
+func (w *Inventory) watchAddresses(ctx context.Context, watch *inventoryAddressWatch) {
 	if time.Now().Before(watch.due) {
 		return
 	}
@@ -54,7 +54,7 @@ func (w *Watcher) watchAddresses(ctx context.Context, watch *addressWatch) {
 	w.shared = lasting[:min(len(lasting), listLimit)]
 }
 
-func (w *Watcher) sharedAddresses() []model.SharedAddress {
+func (w *Inventory) sharedAddresses() []model.SharedAddress {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.shared

@@ -21,7 +21,7 @@ const reportLimit = 10 * time.Second
 
 // CollectReports waits until this member has the present model.PatchState of the hosts that answer at once. The others keep their
 // recorded one, and so do all in a long list.
-func (w *Watcher) CollectReports(ctx context.Context, members map[string]model.Member) {
+func (w *Inventory) CollectReports(ctx context.Context, members map[string]model.Member) {
 	if len(members) > maxRefreshed {
 		return
 	}
@@ -45,7 +45,7 @@ func (w *Watcher) CollectReports(ctx context.Context, members map[string]model.M
 }
 
 // changeKey changes with the host's packages, its settings and its turns. It is "" for a host that is not enabled, and has no state.
-func (w *Watcher) changeKey() (string, error) {
+func (w *Inventory) changeKey() (string, error) {
 	if !w.System.Enabled() {
 		if w.HostStatus() != nil {
 			return "disabled", nil
@@ -60,7 +60,7 @@ func (w *Watcher) changeKey() (string, error) {
 	return key, err
 }
 
-func (w *Watcher) answerChanged(context.Context, struct{}) (bool, error) {
+func (w *Inventory) answerChanged(context.Context, struct{}) (bool, error) {
 	key, err := w.changeKey()
 	if err != nil || key == "" || w.runIsBusy() { // a run needs the CPU, and shows its own progress
 		return false, err
@@ -70,7 +70,7 @@ func (w *Watcher) answerChanged(context.Context, struct{}) (bool, error) {
 	return key != w.collected, nil
 }
 
-func (w *Watcher) answerReport(ctx context.Context, none struct{}) (struct{}, error) {
+func (w *Inventory) answerReport(ctx context.Context, none struct{}) (struct{}, error) {
 	return none, w.withReporter(ctx, func() error {
 		key, err := w.changeKey()
 		if err != nil || key == w.collected { // another reader was first
@@ -86,7 +86,7 @@ func (w *Watcher) answerReport(ctx context.Context, none struct{}) (struct{}, er
 }
 
 // withReporter calls use while nothing else uses w.reporter.
-func (w *Watcher) withReporter(ctx context.Context, use func() error) error {
+func (w *Inventory) withReporter(ctx context.Context, use func() error) error {
 	select {
 	case w.reporting <- struct{}{}:
 		defer func() { <-w.reporting }()

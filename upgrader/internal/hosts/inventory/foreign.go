@@ -50,7 +50,7 @@ func isDowngrade(one model.PackageChange, platform update.Platform) bool {
 }
 
 // watchForeign hands such a restart to the reporter.
-func (w *Watcher) watchForeign(ctx context.Context) error {
+func (w *Inventory) watchForeign(ctx context.Context) error {
 	f := &w.foreign
 	if f.observed.IsZero() {
 		return nil
@@ -90,7 +90,7 @@ func hadTurn(p ledger.Picture, member string, since time.Time) bool {
 }
 
 // startedSince names the registered services whose units have started after a time.
-func (w *Watcher) startedSince(ctx context.Context, since time.Time) (names []string, err error) {
+func (w *Inventory) startedSince(ctx context.Context, since time.Time) (names []string, err error) {
 	services, err := w.Host.Services(ctx)
 	for _, s := range services {
 		if !s.Registered || s.Place.Unit == "" {

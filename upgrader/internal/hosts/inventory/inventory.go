@@ -24,8 +24,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Watcher knows the state of one host.
-type Watcher struct {
+// Inventory knows the state of one host.
+type Inventory struct {
 	*local.Config
 	monitor   *monitor.Monitor
 	baselines *baseline.Keeper
@@ -44,9 +44,9 @@ type Watcher struct {
 	shared    []model.SharedAddress // see watchAddresses
 }
 
-// New returns a Watcher that answers other members. Call WatchStatus and KeepFresh too.
-func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Watcher {
-	w := &Watcher{Config: c, monitor: mon, baselines: baselines, sharing: make(chan struct{}, 1)}
+// NewInventory returns a Inventory that answers other members. Call WatchStatus and KeepFresh too.
+func NewInventory(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Inventory {
+	w := &Inventory{Config: c, monitor: mon, baselines: baselines, sharing: make(chan struct{}, 1)}
 	w.reporting = make(chan struct{}, 1)
 	local.Handle(c.Cluster, pathHostChanged, w.answerChanged)
 	local.Handle(c.Cluster, pathHostReport, w.answerReport)
@@ -63,15 +63,15 @@ const pathHostStatus = "/host/status"
 // statusLimit is how long a host may take to find its updates.
 const statusLimit = 20 * time.Second
 
-// Status is a member's answer about its host.
-type Status struct {
+// InventoryStatus is a member's answer about its host.
+type InventoryStatus struct {
 	model.HostStatus
 	Leads     []string              // the services that this host led at the last probe; see model.Host
 	Unhealthy []string              // the services that failed the last probe
 	Shared    []model.SharedAddress `json:",omitempty"` // see model.PatchState
 }
 
-func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (any, error) {
+func (w *Inventory) answerHostStatus(ctx context.Context, raw json.RawMessage) (any, error) {
 	var q statusQuestion
 	if err := json.Unmarshal(raw, &q); err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 	case q.Quick:
 		ask = w.quickStatus
 	}
-	s := Status{HostStatus: ask(ctx), Shared: w.sharedAddresses()}
+	s := InventoryStatus{HostStatus: ask(ctx), Shared: w.sharedAddresses()}
 	if q.Quick {
 		s.Installed, s.Fixes, s.Builds = nil, nil, nil
 	}
@@ -115,7 +115,7 @@ func withOwnTest(warnings []string, failure string) []string {
 }
 
 // refreshStatus asks the host for its state, and keeps the answer for the metrics.
-func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
+func (w *Inventory) refreshStatus(ctx context.Context) model.HostStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
 	began := ledger.Stamp()
@@ -151,7 +151,7 @@ func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
 
 // securitySince returns the time since which security updates have been pending. It keeps that time in a
 // file.
-func (w *Watcher) securitySince(pending bool) (string, error) {
+func (w *Inventory) securitySince(pending bool) (string, error) {
 	file := filepath.Join(w.DataDir, "security-updates-since")
 	since, err := os.ReadFile(file)
 	switch {
@@ -168,7 +168,7 @@ func (w *Watcher) securitySince(pending bool) (string, error) {
 
 // HostStatus returns the cached state of this host. It returns nil if the host is not enabled, or has not
 // been queried yet.
-func (w *Watcher) HostStatus() *model.HostStatus {
+func (w *Inventory) HostStatus() *model.HostStatus {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.status == nil || !w.status.Enabled {
@@ -178,12 +178,12 @@ func (w *Watcher) HostStatus() *model.HostStatus {
 }
 
 // Statuses asks every member for the state of its host. Members that do not answer are missing.
-func (w *Watcher) Statuses(ctx context.Context, members map[string]model.Member) map[string]Status {
+func (w *Inventory) Statuses(ctx context.Context, members map[string]model.Member) map[string]InventoryStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
 	defer cancel()
-	return local.AskAll(members, func(id string) (Status, bool) {
+	return local.AskAll(members, func(id string) (InventoryStatus, bool) {
 		if _, err := w.monitor.AskList(ctx, id); err != nil && !peer.IsAnswer(err) { // this call fails faster than the next if the host is off
-			return Status{}, false
+			return InventoryStatus{}, false
 		}
 		s, _ := w.askStatus(ctx, id, statusQuestion{})
 		return s, true
@@ -191,7 +191,7 @@ func (w *Watcher) Statuses(ctx context.Context, members map[string]model.Member)
 }
 
 // askStatus puts an error into the status too.
-func (w *Watcher) askStatus(ctx context.Context, id string, q statusQuestion) (s Status, err error) {
+func (w *Inventory) askStatus(ctx context.Context, id string, q statusQuestion) (s InventoryStatus, err error) {
 	err = w.Cluster.Call(ctx, id, pathHostStatus, q, &s)
 	if model.KindOf(err) == model.NotFound {
 		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: "its member runs an earlier release"}

@@ -12,7 +12,7 @@ import (
 // This file spells the kernel's plain name out for the root helper, which may be from a release that takes it for one source.
 
 // WithKernels returns the names of packages, and the sources of this host's kernels if one of the names stands for them.
-func (w *Watcher) WithKernels(ctx context.Context, names []string) []string {
+func (w *Inventory) WithKernels(ctx context.Context, names []string) []string {
 	all := slices.Clip(names)
 	for _, name := range names {
 		if update.IsKernelName(name) {
@@ -23,7 +23,7 @@ func (w *Watcher) WithKernels(ctx context.Context, names []string) []string {
 }
 
 // WithFlavours is update.WithFlavours for this host's kernels.
-func (w *Watcher) WithFlavours(ctx context.Context, list []model.PackageVersion) []model.PackageVersion {
+func (w *Inventory) WithFlavours(ctx context.Context, list []model.PackageVersion) []model.PackageVersion {
 	if !slices.ContainsFunc(list, func(entry model.PackageVersion) bool { return update.IsKernelName(entry.Package) }) {
 		return list
 	}

@@ -29,7 +29,7 @@ func answerHostMentions(ctx context.Context, raw json.RawMessage) (any, error) {
 }
 
 // Mentions has a member look for a CVE id in the changelogs of installed packages.
-func (w *Watcher) Mentions(ctx context.Context, member, cve string, packages []string) (found []system.Mention, err error) {
+func (w *Inventory) Mentions(ctx context.Context, member, cve string, packages []string) (found []system.Mention, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
 	defer cancel()
 	err = w.Cluster.Call(ctx, member, pathHostMentions, mentionsQuestion{cve, packages}, &found)

@@ -15,14 +15,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 )
 
-// StatusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll. It grows up to
+// InventoryPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll. It grows up to
 // fivefold with the time that a refresh takes.
-const StatusPolls = 60
+const InventoryPolls = 60
 
 // WatchStatus refreshes and records the host's state at intervals, and soon after its packages or their lists have changed.
-func (w *Watcher) WatchStatus(ctx context.Context) error {
+func (w *Inventory) WatchStatus(ctx context.Context) error {
 	var pace pace
-	var addresses addressWatch
+	var addresses inventoryAddressWatch
 	var logged string
 	for sleep.For(ctx, monitor.RestPolls*w.Poll) {
 		w.shareWithheld(ctx, true) // other updaters may run at any time; refreshStatus reports a failure
@@ -46,7 +46,7 @@ type pace struct {
 	stamp, observed string // Config.PackageStamp at the last poll, and at the last observation
 }
 
-func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
+func (w *Inventory) observeIfDue(ctx context.Context, p *pace) {
 	if !w.System.Enabled() {
 		p.due = time.Time{}
 		w.foreign = foreignWatch{}
@@ -56,7 +56,7 @@ func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
 		return
 	}
 	if p.due.IsZero() && w.hasTurn() { // the host is back from its reboot, and its services need the CPU
-		p.due = time.Now().Add(StatusPolls * w.Poll)
+		p.due = time.Now().Add(InventoryPolls * w.Poll)
 	}
 	before := p.stamp
 	if w.PackageStamp != nil {
@@ -77,16 +77,16 @@ func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
 	} else if err != nil && ctx.Err() == nil {
 		w.Log.Warn("could not record the state of this host; retrying", "error", err)
 	}
-	p.due = time.Now().Add(min(max(2000*time.Since(began), StatusPolls*w.Poll), 5*StatusPolls*w.Poll))
+	p.due = time.Now().Add(min(max(2000*time.Since(began), InventoryPolls*w.Poll), 5*InventoryPolls*w.Poll))
 }
 
-func (w *Watcher) hasTurn() bool {
+func (w *Inventory) hasTurn() bool {
 	p, err := w.Ledger().Look()
 	return err == nil && w.TurnRun(p) != nil
 }
 
 // runIsBusy reports whether a run with this host is in its checks, in a turn or in its verification.
-func (w *Watcher) runIsBusy() bool {
+func (w *Inventory) runIsBusy() bool {
 	p, err := w.Ledger().Look()
 	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
 		return up.Member(w.Self.ID) != nil && (up.Phase == model.PhaseChecking || up.Phase == model.PhaseVerifying || up.Turn != nil)
@@ -94,7 +94,7 @@ func (w *Watcher) runIsBusy() bool {
 }
 
 // RecordNow records the changes of an enabled host at once. A failure is only logged, since WatchStatus records them later.
-func (w *Watcher) RecordNow(ctx context.Context) {
+func (w *Inventory) RecordNow(ctx context.Context) {
 	if !w.System.Enabled() {
 		return
 	}
@@ -109,7 +109,7 @@ func (w *Watcher) RecordNow(ctx context.Context) {
 
 // observeHost refreshes the host's state, and records it if it is new. It returns fsm.ErrConflict if a turn came between.
 // observed reports whether the record is up to date.
-func (w *Watcher) observeHost(ctx context.Context) (changes []model.HostChange, observed bool, err error) {
+func (w *Inventory) observeHost(ctx context.Context) (changes []model.HostChange, observed bool, err error) {
 	var old evidence.Host
 	var cluster model.Cluster
 	err = w.Records.View(func(v *fsm.View) (err error) {

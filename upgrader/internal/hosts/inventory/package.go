@@ -17,8 +17,8 @@ import (
 // pathHostPackage asks a member about one package of its host.
 const pathHostPackage = "/host/package"
 
-// Package is a host's answer about a binary or a source package.
-type Package struct {
+// PackageAnswer is a host's answer about a binary or a source package.
+type PackageAnswer struct {
 	Source  string   // "" if the host knows no such package
 	Pending []string // the versions of the last known updates of that source: those of its binaries, and its own
 
@@ -30,21 +30,21 @@ type Package struct {
 }
 
 // Meant returns the sources whose versions count. A kernel has the version of its image, whatever those of headers and tools.
-func (p Package) Meant() []string {
+func (p PackageAnswer) Meant() []string {
 	if len(p.Kernels) > 0 {
 		return p.Kernels
 	}
 	return []string{p.Source}
 }
 
-func (w *Watcher) answerPackage(ctx context.Context, name string) (Package, error) {
-	if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
-		return Package{}, err
+func (w *Inventory) answerPackage(ctx context.Context, name string) (PackageAnswer, error) {
+	if err := withheld.CheckWithheld(model.PackageVersion{Package: name}); err != nil {
+		return PackageAnswer{}, err
 	}
 	return describePackage(name, w.PackageSources(ctx), *cmp.Or(w.HostStatus(), &model.HostStatus{})), ctx.Err()
 }
 
-func describePackage(name string, installed map[string]string, s model.HostStatus) (p Package) {
+func describePackage(name string, installed map[string]string, s model.HostStatus) (p PackageAnswer) {
 	coming := update.Builds(s.Builds).Sources()
 	present := sourceNamed(name, installed)
 	if p.Kernels = update.KernelSources(name, installed); len(p.Kernels) > 0 {
@@ -80,17 +80,17 @@ func describePackage(name string, installed map[string]string, s model.HostStatu
 
 // sourceNamed returns the source with a name, or else that of the binary with the name, or "".
 func sourceNamed(name string, sources map[string]string) string {
-	if source := update.Canonical(name); slices.Contains(slices.Collect(maps.Values(sources)), source) {
+	if source := update.CanonicalName(name); slices.Contains(slices.Collect(maps.Values(sources)), source) {
 		return source
 	}
 	return sources[name]
 }
 
 // Packages asks every member about a package. Members that do not answer are missing.
-func (w *Watcher) Packages(ctx context.Context, members map[string]model.Member, name string) map[string]Package {
+func (w *Inventory) Packages(ctx context.Context, members map[string]model.Member, name string) map[string]PackageAnswer {
 	ctx, cancel := context.WithTimeout(ctx, 2*peer.Limit)
 	defer cancel()
-	return local.AskAll(members, func(id string) (p Package, answered bool) {
+	return local.AskAll(members, func(id string) (p PackageAnswer, answered bool) {
 		err := w.Cluster.Call(ctx, id, pathHostPackage, name, &p)
 		return p, err == nil
 	})

@@ -37,7 +37,7 @@ func TestDescribePackage_KernelFlavour(t *testing.T) {
 }
 
 func TestWatcher_NamesKernelsToHelper(t *testing.T) {
-	w := &Watcher{Config: &local.Config{PackageSources: func(context.Context) map[string]string { return cloudHost }}}
+	w := &Inventory{Config: &local.Config{PackageSources: func(context.Context) map[string]string { return cloudHost }}}
 	if got := fmt.Sprint(w.WithKernels(t.Context(), []string{"curl", "linux"})); got != "[curl linux linux-aws]" {
 		t.Errorf("selected: %s", got)
 	}

@@ -28,7 +28,7 @@ type statusQuestion struct {
 }
 
 // quickStatus returns the host's last state if a refresh is slow. That refresh goes on, for the next caller.
-func (w *Watcher) quickStatus(ctx context.Context) model.HostStatus {
+func (w *Inventory) quickStatus(ctx context.Context) model.HostStatus {
 	select {
 	case s := <-w.beginRefresh(ctx):
 		return s
@@ -38,7 +38,7 @@ func (w *Watcher) quickStatus(ctx context.Context) model.HostStatus {
 }
 
 // knownStatus returns the host's last state, and refreshes it for the next caller once this list is over.
-func (w *Watcher) knownStatus(ctx context.Context) model.HostStatus {
+func (w *Inventory) knownStatus(ctx context.Context) model.HostStatus {
 	s := w.lastStatus()
 	if s.Unknown != "" || !s.Enabled { // WatchStatus renews only the state of an enabled host
 		return w.quickStatus(ctx)
@@ -48,7 +48,7 @@ func (w *Watcher) knownStatus(ctx context.Context) model.HostStatus {
 }
 
 // beginRefresh returns a channel for the new state. Nothing arrives if an earlier refresh is still running.
-func (w *Watcher) beginRefresh(ctx context.Context) <-chan model.HostStatus {
+func (w *Inventory) beginRefresh(ctx context.Context) <-chan model.HostStatus {
 	fresh := make(chan model.HostStatus, 1)
 	go func() {
 		if !w.quickBusy.TryLock() {
@@ -65,7 +65,7 @@ func (w *Watcher) beginRefresh(ctx context.Context) <-chan model.HostStatus {
 	return fresh
 }
 
-func (w *Watcher) lastStatus() model.HostStatus {
+func (w *Inventory) lastStatus() model.HostStatus {
 	enabled := w.System.Enabled()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -78,10 +78,10 @@ func (w *Watcher) lastStatus() model.HostStatus {
 }
 
 // QuickStatuses is like Statuses, but takes the last known state of a slow host, and gives a member little time.
-func (w *Watcher) QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]Status {
+func (w *Inventory) QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]InventoryStatus {
 	ctx, cancel := context.WithTimeout(ctx, quickAnswer)
 	defer cancel()
-	return local.AskAll(members, func(id string) (Status, bool) {
+	return local.AskAll(members, func(id string) (InventoryStatus, bool) {
 		s, err := w.askStatus(ctx, id, statusQuestion{Quick: true, Known: len(members) > maxRefreshed})
 		return s, err == nil || peer.IsAnswer(err)
 	})

@@ -17,7 +17,7 @@ func (disabledSystem) Enabled() bool { return false }
 // The clock is simulated.
 func TestKnownStatus_DisabledHostAwaitsRefresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &Watcher{Config: &local.Config{System: disabledSystem{}}, status: &model.HostStatus{}}
+		w := &Inventory{Config: &local.Config{System: disabledSystem{}}, status: &model.HostStatus{}}
 		w.quickBusy.Lock() // as in a slow refresh
 		began := time.Now()
 		w.knownStatus(t.Context())

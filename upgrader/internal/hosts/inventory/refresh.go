@@ -16,7 +16,7 @@ import (
 const refreshPolls = 120
 
 // KeepFresh lets an enabled host refresh its package lists and learn the CVE ids of its updates, until ctx ends.
-func (w *Watcher) KeepFresh(ctx context.Context) error {
+func (w *Inventory) KeepFresh(ctx context.Context) error {
 	var logged string
 	polls := refreshPolls + crc32.ChecksumIEEE([]byte(w.Self.ID))%refreshPolls // hosts that start together do not ask together
 	for sleep.For(ctx, time.Duration(polls)*w.Poll) {
@@ -36,7 +36,7 @@ func (w *Watcher) KeepFresh(ctx context.Context) error {
 }
 
 // inHostTurn reports whether this host may be having its turn in a patch or a reboot.
-func (w *Watcher) inHostTurn() bool {
+func (w *Inventory) inHostTurn() bool {
 	p, err := w.Ledger().Look()
 	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return fsm.ChangesHost(up, w.Self.ID) })
 }

@@ -33,7 +33,7 @@ type reporter struct {
 var unusable = &model.HostStatus{Unknown: "its settings cannot be used"}
 
 // reportState records the host's state if it has changed.
-func (w *Watcher) reportState(ctx context.Context) error {
+func (w *Inventory) reportState(ctx context.Context) error {
 	s := w.HostStatus()
 	if s == nil && w.System.Enabled() {
 		s = unusable
@@ -72,7 +72,7 @@ func (w *Watcher) reportState(ctx context.Context) error {
 	return nil
 }
 
-func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s model.HostStatus) (*model.PatchState, error) {
+func (w *Inventory) currentState(ctx context.Context, old model.PatchState, s model.HostStatus) (*model.PatchState, error) {
 	recorded, err := fsm.Find(w.Records, (*fsm.View).RecordedHost, w.Self.Name)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 	if len(entries) > 0 && len(s.Installed) > 0 {
 		state.Withheld = installedAmong(entries, s.Installed, sources())
 	}
-	takenOver := takeover.Since("")
+	takenOver := takeover.TakenOverSince("")
 	state.TakenOver = !takenOver.IsZero()
 	state.Restart = cmp.Or(w.reporter.restart, old.Restart)
 	if state.Restart != nil && takenOver.After(timetext.Stored(state.Restart.At)) {
@@ -112,7 +112,7 @@ func installedAmong(entries []model.Withheld, installed, sources map[string]stri
 		for _, source := range update.KernelSources(w.Package, sources) {
 			related = slices.Concat(related, binaries[source])
 		}
-		if w.Version != "" && len(update.Withheld(related, []model.PackageVersion{w.PackageVersion}, sources)) > 0 {
+		if w.Version != "" && len(update.WithheldNames(related, []model.PackageVersion{w.PackageVersion}, sources)) > 0 {
 			found = append(found, w.String())
 		}
 	}

@@ -27,7 +27,7 @@ type Tests struct {
 const testsLimit = 15 * time.Second
 
 // answerTests repeats the checks whose results are old, since one that fails before a turn does not count in it.
-func (w *Watcher) answerTests(ctx context.Context, _ struct{}) (Tests, error) {
+func (w *Inventory) answerTests(ctx context.Context, _ struct{}) (Tests, error) {
 	tests := Tests{Own: ownTest(w.ServiceRoot)}
 	if tests.Own != model.NeedNo {
 		tests.OwnFails = w.monitor.ReviewOwnTest(ctx, monitor.FreshPolls) != ""
@@ -38,7 +38,7 @@ func (w *Watcher) answerTests(ctx context.Context, _ struct{}) (Tests, error) {
 		if err != nil {
 			return tests, err
 		}
-		if slices.ContainsFunc(checks, clientcheck.Check.IsLogin) {
+		if slices.ContainsFunc(checks, clientcheck.ClientCheck.IsLogin) {
 			tests.Logins = append(tests.Logins, in.Service)
 		}
 	}
@@ -57,7 +57,7 @@ func ownTest(root string) model.Need {
 }
 
 // Tests asks some members for their Tests. Members that do not answer, or have an older release, are missing.
-func (w *Watcher) Tests(ctx context.Context, members map[string]model.Member) map[string]Tests {
+func (w *Inventory) Tests(ctx context.Context, members map[string]model.Member) map[string]Tests {
 	ctx, cancel := context.WithTimeout(ctx, testsLimit)
 	defer cancel()
 	return local.AskAll(members, func(id string) (tests Tests, answered bool) {

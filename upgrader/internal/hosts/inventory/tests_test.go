@@ -35,7 +35,7 @@ func TestOwnTest(t *testing.T) {
 
 func TestIsLogin(t *testing.T) {
 	for step, want := range map[string]bool{"the login": true, "a login with a query": true, "the start of a login": false} {
-		if got := (clientcheck.Check{Step: step}).IsLogin(); got != want {
+		if got := (clientcheck.ClientCheck{Step: step}).IsLogin(); got != want {
 			t.Errorf("%s: got %v", step, got)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // ownWait returns why this host, which has a host.yaml, cannot be patched, or nil. old is the wait on record.
-func (w *Watcher) ownWait(old *model.PatchWait) *model.PatchWait {
+func (w *Inventory) ownWait(old *model.PatchWait) *model.PatchWait {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	wait := model.PatchWait{Since: ledger.Stamp()}

@@ -8,7 +8,7 @@ import (
 
 func TestOwnWait(t *testing.T) {
 	old := &model.PatchWait{Cause: model.WaitSettings, Since: "then"}
-	w := &Watcher{status: &model.HostStatus{Warnings: []string{"host.yaml, line 2", "another"}}}
+	w := &Inventory{status: &model.HostStatus{Warnings: []string{"host.yaml, line 2", "another"}}}
 	if got := w.ownWait(old); got.Cause != model.WaitSettings || got.Why != "host.yaml, line 2" || got.Since != "then" {
 		t.Errorf("with a broken file: %+v", got)
 	}

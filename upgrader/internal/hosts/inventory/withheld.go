@@ -12,7 +12,7 @@ import (
 
 // shareWithheld gives this host the cluster's withheld versions, unless it is freezing a patch. With onlyNew, it
 // trusts that the host still has the last list.
-func (w *Watcher) shareWithheld(ctx context.Context, onlyNew bool) error {
+func (w *Inventory) shareWithheld(ctx context.Context, onlyNew bool) error {
 	select {
 	case w.sharing <- struct{}{}:
 		defer func() { <-w.sharing }()
@@ -23,7 +23,7 @@ func (w *Watcher) shareWithheld(ctx context.Context, onlyNew bool) error {
 	if err != nil {
 		return err
 	}
-	list := withheld.Versions(entries)
+	list := withheld.WithheldVersions(entries)
 	if onlyNew && slices.Equal(list, w.given) {
 		return nil
 	}
@@ -31,13 +31,13 @@ func (w *Watcher) shareWithheld(ctx context.Context, onlyNew bool) error {
 }
 
 // give replaces the host's list. After a failure, the next refresh of the status repeats the call.
-func (w *Watcher) give(ctx context.Context, list []model.PackageVersion) error {
+func (w *Inventory) give(ctx context.Context, list []model.PackageVersion) error {
 	w.given = list
 	return w.System.Withhold(ctx, "", w.WithFlavours(ctx, list), nil)
 }
 
 // Withholding calls freeze while this host leaves out exactly the versions in list.
-func (w *Watcher) Withholding(ctx context.Context, list []model.PackageVersion, freeze func() (host.Frozen, error)) (host.Frozen, error) {
+func (w *Inventory) Withholding(ctx context.Context, list []model.PackageVersion, freeze func() (host.Frozen, error)) (host.Frozen, error) {
 	select {
 	case w.sharing <- struct{}{}:
 		defer func() { <-w.sharing }()

@@ -27,30 +27,30 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Agent carries out the maintenances of one host.
-type Agent struct {
+// Maintenance carries out the maintenances of one host.
+type Maintenance struct {
 	*local.Config
 	executor  *executor.Executor
 	baselines *baseline.Keeper
-	inventory *inventory.Watcher
+	inventory *inventory.Inventory
 
 	task    *executor.Task // used by the main loop only
 	serving atomic.Bool    // the task has found that the host may be back in service
 }
 
-// New returns an Agent.
-func New(e *executor.Executor, baselines *baseline.Keeper, inventory *inventory.Watcher) *Agent {
-	return &Agent{Config: e.Config, executor: e, baselines: baselines, inventory: inventory}
+// NewMaintenance returns an Maintenance.
+func NewMaintenance(e *executor.Executor, baselines *baseline.Keeper, inventory *inventory.Inventory) *Maintenance {
+	return &Maintenance{Config: e.Config, executor: e, baselines: baselines, inventory: inventory}
 }
 
 // outage adds the steps of a maintenance.
 type outage struct {
 	*executor.Outage
 	baselines *baseline.Keeper
-	inventory *inventory.Watcher
+	inventory *inventory.Inventory
 }
 
-func (a *Agent) withOutage(ctx context.Context, t *executor.Task, options model.Options, do func(*outage) error) error {
+func (a *Maintenance) withOutage(ctx context.Context, t *executor.Task, options model.Options, do func(*outage) error) error {
 	return t.WithOutage(ctx, "maintenance "+t.Maintenance.ID, options, func(o *executor.Outage) error {
 		return do(&outage{o, a.baselines, a.inventory})
 	})
@@ -58,7 +58,7 @@ func (a *Agent) withOutage(ctx context.Context, t *executor.Task, options model.
 
 // Maintain takes this host into its maintenance, keeps it there, or takes it out. The main loop calls it in each iteration. The work
 // runs as a separate task, because a paused run may exist at the same time.
-func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+func (a *Maintenance) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	m, stage := p.MaintenanceOf(a.Self.ID), ""
 	if m != nil {
 		p.Maintenance, p.MoreMaintenances = m, nil // the task knows only its own
@@ -103,7 +103,7 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 }
 
 // maintain enters or exits the maintenance, and retries until it succeeds or an operator gives it up.
-func (a *Agent) maintain(ctx context.Context, t *executor.Task) error {
+func (a *Maintenance) maintain(ctx context.Context, t *executor.Task) error {
 	m := *t.Maintenance
 	// The maintenance may be meant to repair an unhealthy service.
 	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}}

@@ -10,11 +10,11 @@ import (
 )
 
 func checkCases(t *testing.T, base Edit, do func(*Rig) string, each Cases) {
-	CheckCases(t, All(setUp, base), do, each)
+	CheckCases(t, All(maintenanceSetUp, base), do, each)
 }
 
-func setUp(r *Rig) {
-	task := executor.New(r.Config, monitor.New(r.Config), nil).NewTask(r.Picture())
+func maintenanceSetUp(r *Rig) {
+	task := executor.NewExecutor(r.Config, monitor.New(r.Config), nil).NewTask(r.Picture())
 	r.Part = &outage{Outage: &executor.Outage{Task: task, Options: r.Up.Options}}
 }
 

@@ -20,7 +20,7 @@ import (
 // notices that, and takes the host out again.
 
 // stayOut runs until the maintenance ends. It keeps the task's reason for waiting equal to the maintenance's warning.
-func (a *Agent) stayOut(ctx context.Context, t *executor.Task, options model.Options) error {
+func (a *Maintenance) stayOut(ctx context.Context, t *executor.Task, options model.Options) error {
 	const backInService = "it may serve clients again, and must not be taken down yet"
 	report := func(serving bool, why string) {
 		a.serving.Store(serving)

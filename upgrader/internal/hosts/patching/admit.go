@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// This file applies proof.Rule to a host that follows the first ones.
+// This file applies proof.ProofRule to a host that follows the first ones.
 
 // judged is an update with its verdict.
 type judged struct {
@@ -31,7 +31,7 @@ type judged struct {
 }
 
 // judge applies the rule of a run to some updates of a host.
-func judge(f proving.Facts, rule proof.Rule, up *model.Upgrade, id string, updates []update.Update) (all []judged, err error) {
+func judge(f proving.ProofFacts, rule proof.ProofRule, up *model.Upgrade, id string, updates []update.Update) (all []judged, err error) {
 	h, err := f.Host(id)
 	for _, u := range updates {
 		if h.MayLack(u) {
@@ -42,7 +42,7 @@ func judge(f proving.Facts, rule proof.Rule, up *model.Upgrade, id string, updat
 }
 
 func (a *Agent) judgeOwn(up *model.Upgrade, updates []update.Update) ([]judged, error) {
-	return proving.Read(a.Records, time.Now(), func(f proving.Facts) ([]judged, error) {
+	return proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) ([]judged, error) {
 		rule, err := f.Rule(f.TermsOfRun(up))
 		if err != nil {
 			return nil, err
@@ -54,7 +54,7 @@ func (a *Agent) judgeOwn(up *model.Upgrade, updates []update.Update) ([]judged, 
 // askFirstHosts has the first hosts of a run renew their records. It names the silent ones, whose last records count. One that answers
 // with an error may just have been downgraded, so its record does not.
 func (a *Agent) askFirstHosts(ctx context.Context, up *model.Upgrade) (silent []string, err error) {
-	first, err := proving.Read(a.Records, time.Now(), func(f proving.Facts) ([]string, error) { return f.TermsOfRun(up).First, nil })
+	first, err := proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) ([]string, error) { return f.TermsOfRun(up).First, nil })
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ type renewal struct {
 }
 
 func (t *turn) follows() bool {
-	return proving.Applies(t.Picture.Cluster) && proving.Follows(t.Upgrade, t.Self.ID) && len(t.work.Packages) > 0
+	return proving.ProofsApply(t.Picture.Cluster) && proving.FollowsProofs(t.Upgrade, t.Self.ID) && len(t.work.Packages) > 0
 }
 
 // renewFacts asks the repositories and the first hosts before a turn. It returns an error, so that the turn waits, while one is ill.
@@ -104,13 +104,13 @@ func (t *turn) renewFacts(ctx context.Context) error {
 		return nil
 	}
 	a := t.agent
-	if last := a.renewed.Load(); last == nil || last.turn != t.Journal.Key || time.Since(last.at) > inventory.StatusPolls*t.Poll {
+	if last := a.renewed.Load(); last == nil || last.turn != t.Journal.Key || time.Since(last.at) > inventory.InventoryPolls*t.Poll {
 		if err := t.review(ctx); err != nil {
 			return err
 		}
 		a.renewed.Store(&renewal{t.Journal.Key, time.Now()})
 	}
-	all, err := a.judgeOwn(t.Upgrade, update.Group(t.work.Packages, t.work.Sources))
+	all, err := a.judgeOwn(t.Upgrade, update.GroupUpdates(t.work.Packages, t.work.Sources))
 	for _, one := range all {
 		if one.State == model.UpdateIll {
 			return errors.New(one.Why + " (it is a first host)")
@@ -152,7 +152,7 @@ func (t *turn) admit(ctx context.Context, up *model.Upgrade) error {
 	if !t.follows() {
 		return nil
 	}
-	all, err := t.agent.judgeOwn(up, update.Group(t.work.Packages, t.work.Sources))
+	all, err := t.agent.judgeOwn(up, update.GroupUpdates(t.work.Packages, t.work.Sources))
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (t *turn) admit(ctx context.Context, up *model.Upgrade) error {
 		return nil
 	}
 	w := &t.work
-	if err := t.System.Withhold(ctx, t.patchID(), withheld.Of(changes, w.Sources), w.Packages); err != nil {
+	if err := t.System.Withhold(ctx, t.patchID(), withheld.WithheldFor(changes, w.Sources), w.Packages); err != nil {
 		return step.FinalIfRefused(err)
 	}
 	w.NotAdmitted = slices.Concat(w.NotAdmitted, shown)

@@ -27,7 +27,7 @@ const (
 	bakePolls    = 2  // between two looks at their reports
 	verdictPolls = 10 // for which a fault must last
 	// lateAskPolls is between two rounds of probes and client checks, after the first hour.
-	lateAskPolls = 15 * inventory.StatusPolls
+	lateAskPolls = 15 * inventory.InventoryPolls
 )
 
 // bakeWatch is the leader's memory of the watch.
@@ -58,7 +58,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 			return cmp.Or(err, errors.New("the run no longer bakes"))
 		}
 		p = p.For(up)
-		ends := up.Bake.Passed >= dispatch.BakeTime(up.Options) && up.Paused == nil && schedule.Open(up.Options, time.Now())
+		ends := up.Bake.Passed >= dispatch.BakeTime(up.Options) && up.Paused == nil && schedule.InWindow(up.Options, time.Now())
 		ends = ends && !othersHeld(p)
 		present, err := a.consentOf(p)
 		if err != nil {
@@ -126,7 +126,7 @@ func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error 
 // checkDue reports whether to ask the first hosts, which costs each a look at all of its units. The longer the clock stands,
 // the less often they are asked.
 func (w *bakeWatch) checkDue(p ledger.Picture, ends bool) bool {
-	every := inventory.StatusPolls * w.Poll
+	every := inventory.InventoryPolls * w.Poll
 	switch whole := dispatch.BakeTime(p.Upgrade.Options); {
 	case len(w.faulty) > 0, dispatch.AwaitsApproval(p.Upgrade) && reportsFault(p):
 		return true
@@ -231,7 +231,7 @@ func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
 				continue
 			}
 			h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))
-			if !proving.Applies(p.Cluster) {
+			if !proving.ProofsApply(p.Cluster) {
 				return []model.BakeWait{h.BakeWait}
 			}
 			h.Since = waitingSince(p.Upgrade.Bake, cause)

@@ -61,7 +61,7 @@ func (a *Agent) consentOf(p ledger.Picture) (consent, error) {
 		}
 		lacking := map[string]bool{}
 		for _, row := range up.Members {
-			for _, u := range proving.Planned(up, row.ID) {
+			for _, u := range proving.PlannedUpdates(up, row.ID) {
 				c.waived = c.waived || rule.Approved[proof.VersionOf(u)].Now
 				if up.Bake.Passed >= dispatch.BakeTime(up.Options) && rule.LacksApproval(u) {
 					lacking[proof.VersionOf(u)] = true
@@ -89,7 +89,7 @@ func (w *bakeWatch) needsApproval(up *model.Upgrade) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			for _, u := range proving.Planned(up, row.ID) {
+			for _, u := range proving.PlannedUpdates(up, row.ID) {
 				if h.MayLack(u) && rule.LacksApproval(u) {
 					return true, nil
 				}
@@ -100,8 +100,8 @@ func (w *bakeWatch) needsApproval(up *model.Upgrade) (bool, error) {
 }
 
 // approvalRule returns the part of a run's rule that LacksApproval reads.
-func approvalRule(v *fsm.View, up *model.Upgrade) (proof.Rule, error) {
+func approvalRule(v *fsm.View, up *model.Upgrade) (proof.ProofRule, error) {
 	terms := proving.OwnTerms(up)
 	approved, err := v.Approved(terms.Run, terms.Schedule)
-	return proof.Rule{RequireApproval: terms.RequireApproval, Withheld: up.Withheld, Approved: approved}, err
+	return proof.ProofRule{RequireApproval: terms.RequireApproval, Withheld: up.Withheld, Approved: approved}, err
 }

@@ -15,7 +15,7 @@ import (
 // This file reads from the first hosts' records how long the updates of a run have baked.
 
 // judgeWaiting applies the rule to the downloads of each host that follows in a run, by its ID. Other open runs lend no time.
-func judgeWaiting(up *model.Upgrade, f proving.Facts) (map[string][]judged, error) {
+func judgeWaiting(up *model.Upgrade, f proving.ProofFacts) (map[string][]judged, error) {
 	terms := f.TermsOfRun(up)
 	terms.OnlyRun = up.RunID()
 	rule, err := f.Rule(terms)
@@ -24,10 +24,10 @@ func judgeWaiting(up *model.Upgrade, f proving.Facts) (map[string][]judged, erro
 	}
 	all := map[string][]judged{}
 	for _, row := range up.Members {
-		if !proving.Follows(up, row.ID) {
+		if !proving.FollowsProofs(up, row.ID) {
 			continue
 		}
-		if all[row.ID], err = judge(f, rule, up, row.ID, proving.Planned(up, row.ID)); err != nil {
+		if all[row.ID], err = judge(f, rule, up, row.ID, proving.PlannedUpdates(up, row.ID)); err != nil {
 			return nil, err
 		}
 	}
@@ -37,9 +37,9 @@ func judgeWaiting(up *model.Upgrade, f proving.Facts) (map[string][]judged, erro
 // bakedEarlier returns how much of a run's bake its updates have behind them. That is nothing if a first host has had a turn,
 // unless a person has waived it.
 func (a *Agent) bakedEarlier(id string, waived bool) (time.Duration, error) {
-	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (time.Duration, error) {
+	return proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) (time.Duration, error) {
 		up := f.ByID(id)
-		if !proving.Applies(f.Cluster) || !hostrun.Updates(up) || up.Bake == nil {
+		if !proving.ProofsApply(f.Cluster) || !hostrun.Updates(up) || up.Bake == nil {
 			return 0, nil
 		}
 		hadTurn := slices.ContainsFunc(dispatch.FirstHosts(up), func(row model.Progress) bool { return row.Step != model.StepSkipped })
@@ -64,7 +64,7 @@ func (a *Agent) bakingHere(q planRequest) ([]model.PackageVersion, error) {
 	if q.run == nil || q.Scheduled == nil {
 		return nil, nil
 	}
-	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (list []model.PackageVersion, err error) {
+	return proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) (list []model.PackageVersion, err error) {
 		for _, up := range f.Runs() {
 			if up.ID == q.run.ID || !hostrun.Updates(up) || !slices.Contains(up.Options.First, a.Self.ID) {
 				continue
@@ -87,10 +87,10 @@ func (a *Agent) bakingHere(q planRequest) ([]model.PackageVersion, error) {
 
 // provenFor returns, by package, the versions that had passed a bake of a schedule on a host like this one, apart from open bakes.
 func (a *Agent) provenFor(schedule string, s model.HostStatus) (map[string]string, error) {
-	if p, err := a.Ledger().Look(); err != nil || !proving.Applies(p.Cluster) {
+	if p, err := a.Ledger().Look(); err != nil || !proving.ProofsApply(p.Cluster) {
 		return a.provenAtLevel10(schedule, s)
 	}
-	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (map[string]string, error) {
+	return proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) (map[string]string, error) {
 		i := slices.IndexFunc(f.Schedules, func(s model.PatchScheduleStatus) bool { return s.Name == schedule })
 		if i < 0 {
 			return nil, nil

@@ -72,7 +72,7 @@ func (t *turn) recordVersions(ctx context.Context, now condition.Condition) erro
 		}
 	}
 	awaited := len(t.Options.First) > 0 || len(t.Upgrade.Members) < len(t.Picture.Members)
-	return t.agent.baselines.BeforeUpdate(ctx, now, awaited && !proving.Follows(t.Upgrade, t.Self.ID))
+	return t.agent.baselines.BeforeUpdate(ctx, now, awaited && !proving.FollowsProofs(t.Upgrade, t.Self.ID))
 }
 
 // goesFirst reports whether other hosts depend on the result of this one. Without the option first, that holds until one is done.
@@ -246,11 +246,11 @@ func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
 	asked, count := map[string]bool{}, map[model.Step]int{}
 	for _, row := range rows {
 		if row.Step == model.StepSkipped && count[row.Step] < maxEarliest && len(t.order.Packages) > 0 {
-			h, err := fsm.Read(t.Records, func(v *fsm.View) (proof.Host, error) { return v.HostProof(row.ID) })
+			h, err := fsm.Read(t.Records, func(v *fsm.View) (proof.Proof, error) { return v.HostProof(row.ID) })
 			if err != nil {
 				return err
 			}
-			if len(t.work.Packages) > 0 && !slices.ContainsFunc(update.Group(t.work.Packages, t.work.Sources), h.MayRun) {
+			if len(t.work.Packages) > 0 && !slices.ContainsFunc(update.GroupUpdates(t.work.Packages, t.work.Sources), h.MayRun) {
 				continue
 			}
 		}

@@ -16,14 +16,14 @@ func (a *Agent) admittedAmong(ctx context.Context, q planRequest, f host.Frozen)
 	if q.run == nil {
 		return a.provenAmong(ctx, q.Scheduled.Schedule, f)
 	}
-	all, err := a.judgeOwn(q.run, update.Group(f.Packages, f.Sources))
+	all, err := a.judgeOwn(q.run, update.GroupUpdates(f.Packages, f.Sources))
 	var changes []model.PackageChange
 	for _, one := range all {
 		if one.State.Admits() {
 			changes = append(changes, one.Binaries...)
 		}
 	}
-	return withheld.Of(changes, f.Sources), err
+	return withheld.WithheldFor(changes, f.Sources), err
 }
 
 // missedDownloads returns the frozen list of the last missed run that has a proven version which the archive no longer offers,
@@ -32,7 +32,7 @@ func (a *Agent) missedDownloads(ctx context.Context, keep []string, q planReques
 	if err := a.proofs.Look(ctx); err != nil { // the lists have just been refreshed
 		return none, err
 	}
-	run, err := proving.Read(a.Records, time.Now(), func(f proving.Facts) (run string, err error) {
+	run, err := proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) (run string, err error) {
 		rule, err := f.Rule(f.TermsOfRun(q.run))
 		if err != nil {
 			return "", err

@@ -69,7 +69,7 @@ func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
 func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, error) {
 	up := p.Upgrade
 	q := requestOf(up)
-	if proving.Applies(p.Cluster) && hostrun.Updates(up) {
+	if proving.ProofsApply(p.Cluster) && hostrun.Updates(up) {
 		q.run = up
 		if err := a.lookBeforeFreeze(ctx, up); err != nil {
 			return nil, err
@@ -124,7 +124,7 @@ func (a *Agent) verifyHost(ctx context.Context, t *executor.Task) error {
 			return a.noteOnce(ctx, t.Upgrade, err)
 		}
 	}
-	if proving.Follows(t.Upgrade, a.Self.ID) { // the schedule reads the record next
+	if proving.FollowsProofs(t.Upgrade, a.Self.ID) { // the schedule reads the record next
 		if err := a.proofs.Look(ctx); err != nil {
 			return a.noteOnce(ctx, t.Upgrade, err)
 		}

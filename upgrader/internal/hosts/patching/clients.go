@@ -19,7 +19,7 @@ func (a *Agent) compareClients(ctx context.Context, q monitor.Comparison) (unser
 		if s.Recipe == "" {
 			continue
 		}
-		answer, err := a.monitor.AskHost(ctx, a.Self.ID, s.Timeout, monitor.Question{Service: s.Name, Clients: q})
+		answer, err := a.monitor.AskHost(ctx, a.Self.ID, s.Timeout, monitor.ProbeQuestion{Service: s.Name, Clients: q})
 		if err != nil {
 			return nil, err
 		}
@@ -49,7 +49,7 @@ func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dry
 	}
 	q := monitor.Comparison{Run: order.UndoOf}
 	if !dryRun {
-		q.Blame = []clientcheck.Result{clientcheck.Failed}
+		q.Blame = []clientcheck.CheckResult{clientcheck.CheckFailed}
 	}
 	unserved, err := a.compareClients(ctx, q)
 	if err != nil {
@@ -67,7 +67,7 @@ func (a *Agent) illBeforeUndo(ctx context.Context, p ledger.Picture) map[string]
 	ctx, cancel := context.WithTimeout(ctx, monitor.CommandLimit/2)
 	defer cancel()
 	unserved := func(id string, in model.Instance) bool {
-		q := monitor.Question{Service: in.Service, Clients: monitor.Comparison{Run: p.Upgrade.Archive.Hosts.UndoOf}}
+		q := monitor.ProbeQuestion{Service: in.Service, Clients: monitor.Comparison{Run: p.Upgrade.Archive.Hosts.UndoOf}}
 		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, q)
 		return err == nil && (answer.Unserved || answer.LostClients != "")
 	}

@@ -29,7 +29,7 @@ func (a *Agent) freezeConfirmed(ctx context.Context, id string, keep []string, q
 		if len(others) == 0 {
 			break
 		}
-		list = slices.Concat(list, withheld.Of(others, f.Sources))
+		list = slices.Concat(list, withheld.WithheldFor(others, f.Sources))
 	}
 	f, err := a.freezeWithout(ctx, id, keep, q.HostRun, list)
 	if err != nil {

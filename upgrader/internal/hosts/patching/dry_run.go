@@ -143,7 +143,7 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 	for _, other := range p.Others {
 		for _, row := range rows {
 			held := other.Member(row.ID)
-			obeysRule := proving.Applies(p.Cluster) && proving.Follows(p.Upgrade, row.ID)
+			obeysRule := proving.ProofsApply(p.Cluster) && proving.FollowsProofs(p.Upgrade, row.ID)
 			if !dispatch.Baking(other) || held == nil || held.Host == nil || obeysRule {
 				continue
 			}

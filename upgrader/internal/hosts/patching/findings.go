@@ -72,7 +72,7 @@ func (a *Agent) spareFindings(ctx context.Context, m model.Member) []model.Findi
 	var wg sync.WaitGroup
 	for i, in := range m.Services {
 		wg.Go(func() {
-			q := monitor.Question{Service: in.Service, Spare: true, Within: monitor.CommandLimit}
+			q := monitor.ProbeQuestion{Service: in.Service, Spare: true, Within: monitor.CommandLimit}
 			answer, err := a.monitor.AskHost(ctx, m.ID, in.Timeout, q)
 			if err == nil && answer.Needed != "" {
 				each[i] = []model.Finding{{Name: pass.FindingSafeToStop, Severity: model.Soft,

@@ -19,7 +19,7 @@ import (
 
 // This file judges the first hosts of a run during its bake.
 
-// pathHostHealth asks a member for its baseline.Health.
+// pathHostHealth asks a member for its baseline.BakeHealth.
 const pathHostHealth = "/host/health"
 
 // firstHost is the state of a first host. It has no Cause if the host is known to be well.
@@ -94,7 +94,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string,
 		instances = p.Members[id].Services
 	}
 	for _, in := range instances {
-		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.Question{Service: in.Service, Clients: monitor.AfterTurn(p.Upgrade.ID)})
+		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.ProbeQuestion{Service: in.Service, Clients: monitor.AfterTurn(p.Upgrade.ID)})
 		switch {
 		case err != nil:
 			return because(model.BakeSilent, fmt.Sprint(in.Service, " could not be probed: ", peer.Silence(err)))
@@ -141,7 +141,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string,
 	return because("", "")
 }
 
-func (a *Agent) askHealth(ctx context.Context, up *model.Upgrade, id string) (h baseline.Health, err error) {
+func (a *Agent) askHealth(ctx context.Context, up *model.Upgrade, id string) (h baseline.BakeHealth, err error) {
 	err = a.monitor.CallHost(ctx, id, 0, pathHostHealth, up.ID, &h)
 	if err != nil && model.KindOf(err) == model.NotFound { // a member of release 1.4
 		err = a.monitor.CallHost(ctx, id, 0, baseline.PathHostFaults, struct{}{}, &h.Faults)

@@ -62,7 +62,7 @@ func (a *Agent) judgeLateFault(ctx context.Context, q blameQuestion) (v journal.
 
 // candidates returns the updates that this host still has of a patch, and of the others that bake here.
 // Those that have passed an earlier bake are left out.
-func (a *Agent) candidates(ctx context.Context, patch string) ([]model.PackageChange, error) {
+func (a *Agent) candidates(ctx context.Context, patchID string) ([]model.PackageChange, error) {
 	p, err := a.Ledger().Look()
 	if err != nil {
 		return nil, err
@@ -73,16 +73,16 @@ func (a *Agent) candidates(ctx context.Context, patch string) ([]model.PackageCh
 	}
 	s, err := a.System.Status(ctx)
 	if err != nil || len(s.Installed) == 0 {
-		return own.Of(patch).Packages(), err
+		return own.Of(patchID).Packages(), err
 	}
-	changes := own.Of(patch).Packages()
+	changes := own.Of(patchID).Packages()
 	var proven map[string]string
 	for _, up := range p.Runs() {
 		if !hostrun.Updates(up) {
 			continue
 		}
 		spreads := up.Bake != nil && up.Bake.Over // its own versions are proven then
-		if hostrun.PatchID(up) != patch {
+		if hostrun.PatchID(up) != patchID {
 			if !spreads && !up.Completed && slices.Contains(up.Options.First, a.Self.ID) {
 				changes = append(changes, own.Of(hostrun.PatchID(up)).Packages()...)
 			}
@@ -102,12 +102,12 @@ func (a *Agent) candidates(ctx context.Context, patch string) ([]model.PackageCh
 			kept = append(kept, one)
 		}
 	}
-	return unbaked(kept, own, patch, proven), nil
+	return unbaked(kept, own, patchID, proven), nil
 }
 
 // installations returns the updates that some hosts have received.
-func (a *Agent) installations(ids ...string) (all received.Host, err error) {
-	byHost, err := fsm.Read(a.Records, func(v *fsm.View) (map[string]received.Host, error) { return v.Received(ids...) })
+func (a *Agent) installations(ids ...string) (all received.Received, err error) {
+	byHost, err := fsm.Read(a.Records, func(v *fsm.View) (map[string]received.Received, error) { return v.Received(ids...) })
 	for _, id := range ids {
 		all = append(all, byHost[id]...)
 	}
@@ -116,9 +116,11 @@ func (a *Agent) installations(ids ...string) (all received.Host, err error) {
 
 // unbaked returns the changes that a host has received since the bake of another patch, and that are not proven. If there are
 // none, it returns all.
-func unbaked(changes []model.PackageChange, h received.Host, patch string, proven map[string]string) (rest []model.PackageChange) {
+func unbaked(changes []model.PackageChange, h received.Received, patchID string, proven map[string]string) (rest []model.PackageChange) {
 	for _, one := range changes {
-		recent := func(in received.Installation) bool { return cmp.Or(in.PassedBake, patch) == patch && in.Brought(one) }
+		recent := func(in received.Installation) bool {
+			return cmp.Or(in.PassedBake, patchID) == patchID && in.Brought(one)
+		}
 		if slices.ContainsFunc(h, recent) && proven[one.Name] != one.To {
 			rest = append(rest, one)
 		}
@@ -131,7 +133,7 @@ func unbaked(changes []model.PackageChange, h received.Host, patch string, prove
 
 // withExplained completes a blame with a single suspect by the earlier bakes that have failed with that update.
 func (a *Agent) withExplained(p ledger.Picture, blame model.Blame) (*model.Blame, error) {
-	if p.Cluster.Level < fsm.ServingLevel || len(withheld.Of(blame.Packages, hostrun.Sources(p.Upgrade))) != 1 {
+	if p.Cluster.Level < fsm.ServingLevel || len(withheld.WithheldFor(blame.Packages, hostrun.Sources(p.Upgrade))) != 1 {
 		return &blame, nil
 	}
 	all, err := a.installations(slices.Sorted(maps.Keys(p.Members))...)

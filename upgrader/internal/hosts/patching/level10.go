@@ -30,7 +30,7 @@ func triedOn(up *model.Upgrade, row model.Progress, s model.HostStatus) []model.
 
 // provenBy returns the versions of p's run that its first hosts have, unless one of them still runs old code from that source.
 // If that is unknown for one host, nothing is proven.
-func provenBy(p ledger.Picture, statuses map[string]inventory.Status) fsm.Proven {
+func provenBy(p ledger.Picture, statuses map[string]inventory.InventoryStatus) fsm.Proven {
 	first := dispatch.FirstHosts(p.Upgrade)
 	var old []model.PackageVersion
 	for _, row := range first {
@@ -43,7 +43,7 @@ func provenBy(p ledger.Picture, statuses map[string]inventory.Status) fsm.Proven
 			old = append(old, model.PackageVersion{Package: name})
 		}
 	}
-	unproven := withheld.Among(hostrun.Changes(p.Upgrade), old, hostrun.Sources(p.Upgrade))
+	unproven := withheld.WithheldAmong(hostrun.Changes(p.Upgrade), old, hostrun.Sources(p.Upgrade))
 	proven := fsm.Proven{}
 	for _, row := range first {
 		s := statuses[row.ID].HostStatus
@@ -62,7 +62,7 @@ func provenBy(p ledger.Picture, statuses map[string]inventory.Status) fsm.Proven
 }
 
 // untriedVersions returns the versions of a run that none of its first hosts has, if it lacks a first host that might have tried them.
-func untriedVersions(up *model.Upgrade, statuses map[string]inventory.Status) (list []model.PackageVersion) {
+func untriedVersions(up *model.Upgrade, statuses map[string]inventory.InventoryStatus) (list []model.PackageVersion) {
 	first := dispatch.FirstHosts(up)
 	scheduled := cmp.Or(up.Archive.Hosts.Scheduled, &model.ScheduledPatch{})
 	if len(first) == len(up.Options.First) && !scheduled.LacksFirst {
@@ -74,8 +74,8 @@ func untriedVersions(up *model.Upgrade, statuses map[string]inventory.Status) (l
 	}
 	sources := hostrun.Sources(up)
 	for _, one := range hostrun.Changes(up) {
-		for _, entry := range withheld.Of([]model.PackageChange{one}, sources) {
-			if !withheld.Matches(entry, tried, sources) {
+		for _, entry := range withheld.WithheldFor([]model.PackageChange{one}, sources) {
+			if !withheld.Withholds(entry, tried, sources) {
 				list = append(list, entry)
 			}
 		}
@@ -91,7 +91,7 @@ func (a *Agent) provenAmong(ctx context.Context, schedule string, f host.Frozen)
 	}
 	versions, err := a.provenAtLevel10(schedule, s)
 	proven := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool { return versions[one.Name] != one.To })
-	return withheld.Of(proven, f.Sources), err
+	return withheld.WithheldFor(proven, f.Sources), err
 }
 
 // provenAtLevel10 returns, by package, the versions that a schedule has proved for a host with this status.
@@ -125,7 +125,7 @@ func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []st
 }
 
 // firstStatuses asks the first hosts of a run for their packages.
-func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.Status {
+func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.InventoryStatus {
 	first := map[string]model.Member{}
 	for _, row := range dispatch.FirstHosts(up) {
 		first[row.ID] = model.Member{ID: row.ID}

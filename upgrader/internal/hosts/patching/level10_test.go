@@ -34,7 +34,7 @@ func TestProvenBy(t *testing.T) {
 		up, s := bakedRun()
 		c.edit(&s)
 		p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{"a": {Platform: "amd64"}}}
-		if got := fmt.Sprint(provenBy(p, map[string]inventory.Status{"a": {HostStatus: s}})); got != c.want {
+		if got := fmt.Sprint(provenBy(p, map[string]inventory.InventoryStatus{"a": {HostStatus: s}})); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestProvenBy(t *testing.T) {
 
 func TestUntriedVersions_FirstHostMissing(t *testing.T) {
 	up, s := bakedRun()
-	statuses := map[string]inventory.Status{"a": {HostStatus: s}}
+	statuses := map[string]inventory.InventoryStatus{"a": {HostStatus: s}}
 	if got := untriedVersions(up, statuses); got != nil {
 		t.Errorf("with all first hosts: %v", got)
 	}

@@ -28,8 +28,8 @@ type Agent struct {
 	*local.Config
 	monitor   *monitor.Monitor
 	baselines *baseline.Keeper
-	inventory *inventory.Watcher
-	proofs    *proving.Keeper
+	inventory *inventory.Inventory
+	proofs    *proving.ProofKeeper
 	renewed   atomic.Pointer[renewal]
 	shownMu   sync.Mutex // held while the file of dry runs changes
 
@@ -39,9 +39,9 @@ type Agent struct {
 }
 
 // New returns an Agent that answers other members. Call ReportContact and KeepProofs too.
-func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Watcher) *Agent {
+func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Inventory) *Agent {
 	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
-	a.proofs = proving.New(c, baselines, packages)
+	a.proofs = proving.NewProofKeeper(c, baselines, packages)
 	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
 	local.Handle(c.Cluster, pathHostPlan, a.dryRun)
 	local.Handle(c.Cluster, pathHostHealth, baselines.Health)
@@ -55,8 +55,8 @@ func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, pack
 func (a *Agent) KeepProofs(ctx context.Context) error { return a.proofs.Run(ctx) }
 
 // Try points to the dry run.
-func (*Agent) Try(_ context.Context, up *model.Upgrade) trial.Result {
-	return trial.Result{Note: "no trial run: `theseus host " + up.Archive.Hosts.Noun() + " --dry-run` shows the plan"}
+func (*Agent) Try(_ context.Context, up *model.Upgrade) trial.TrialResult {
+	return trial.TrialResult{Note: "no trial run: `theseus host " + up.Archive.Hosts.Noun() + " --dry-run` shows the plan"}
 }
 
 // Work implements executor.Kind.

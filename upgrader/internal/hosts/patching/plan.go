@@ -96,7 +96,7 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	if q.run != nil && hostrun.Purpose(q.run) == model.PatchCatchUp && f.Run != id {
 		p.Downloads = f.Run
 	}
-	if q.run != nil && proving.Follows(q.run, a.Self.ID) {
+	if q.run != nil && proving.FollowsProofs(q.run, a.Self.ID) {
 		p.Restarts = restartsByUpdate(order, f)
 	}
 	p.Fixes = f.Fixes
@@ -184,7 +184,7 @@ func (a *Agent) openPatches() (ids []string, err error) {
 	for _, up := range p.Runs() {
 		row := up.Member(a.Self.ID)
 		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
-		if open && hostrun.Is(up) && patchID(up) != "" {
+		if open && hostrun.IsPatch(up) && patchID(up) != "" {
 			ids = append(ids, proving.DownloadsOf(up, a.Self.ID))
 		}
 	}
@@ -207,11 +207,11 @@ func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f hos
 		return f, err
 	}
 	for _, up := range slices.Backward(p.Runs()) {
-		if hostrun.Is(up) && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
+		if hostrun.IsPatch(up) && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
 			p = p.For(up)
 		}
 	}
-	if !hostrun.Is(p.Upgrade) || !p.Upgrade.Archive.Hosts.Offline {
+	if !hostrun.IsPatch(p.Upgrade) || !p.Upgrade.Archive.Hosts.Offline {
 		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
 	}
 	pkg, err := a.Package(ctx, p.Upgrade.Archive)

@@ -22,7 +22,7 @@ func (a *Agent) ReportRepair(ctx context.Context) error {
 	}
 	for _, up := range p.Runs() {
 		row := up.Member(a.Self.ID)
-		if row == nil || !hostrun.Is(up) || up.Phase != model.PhaseFailed || !hostrun.Kind.LeftIll(*row) {
+		if row == nil || !hostrun.IsPatch(up) || up.Phase != model.PhaseFailed || !hostrun.Kind.LeftIll(*row) {
 			continue
 		}
 		if fit, err := a.fitAgain(ctx, p, up); err != nil || !fit {

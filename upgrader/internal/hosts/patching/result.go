@@ -38,11 +38,11 @@ func (t *turn) checkResult(ctx context.Context) error {
 	if missed := t.needs.MissedKernel; t.work.Reboot && missed != "" && missed != t.Journal.MissedKernel {
 		return step.Failure(missed)
 	}
-	for _, service := range slices.Sorted(maps.Keys(t.needs.Replaced)) {
-		accepted := slices.Contains(t.needs.Doubtful, service) || slices.Contains(t.Options.Ignore, pass.FindingUnit)
+	for _, name := range slices.Sorted(maps.Keys(t.needs.Replaced)) {
+		accepted := slices.Contains(t.needs.Doubtful, name) || slices.Contains(t.Options.Ignore, pass.FindingUnit)
 		if t.order.Patch && !t.work.Reboot && !accepted { // no process survives a reboot
 			return step.Failure(fmt.Sprintf("%s still runs the replaced file %s: restart it by hand, "+
-				"and check that its stop ends all of its processes; or accept that with --ignore unit", service, t.needs.Replaced[service]))
+				"and check that its stop ends all of its processes; or accept that with --ignore unit", name, t.needs.Replaced[name]))
 		}
 	}
 	if err := t.checkUntouched(ctx); err != nil {

@@ -25,7 +25,7 @@ const archivePolls = 6 * 3600
 
 // watchArchive records superseded versions while the operator still has time to stop the run.
 func (a *Agent) watchArchive(ctx context.Context, up *model.Upgrade) {
-	every := min(archivePolls*a.Poll, max(dispatch.BakeTime(up.Options)/3, inventory.StatusPolls*a.Poll))
+	every := min(archivePolls*a.Poll, max(dispatch.BakeTime(up.Options)/3, inventory.InventoryPolls*a.Poll))
 	for sleep.For(ctx, every) {
 		a.reviewWaiting(ctx, up)
 		versions, _ := a.superseded(ctx, up) // endBake names the hosts that cannot tell
@@ -39,7 +39,7 @@ func (a *Agent) watchArchive(ctx context.Context, up *model.Upgrade) {
 func (a *Agent) reviewWaiting(ctx context.Context, up *model.Upgrade) {
 	var wg sync.WaitGroup
 	for _, row := range up.Members {
-		if len(proving.Planned(up, row.ID)) == 0 {
+		if len(proving.PlannedUpdates(up, row.ID)) == 0 {
 			continue
 		}
 		wg.Go(func() {
@@ -104,7 +104,7 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, requestOf(up), &plans[i])
 		})
 	}
-	if p, err := a.Ledger().Look(); err == nil && !proving.Applies(p.Cluster) {
+	if p, err := a.Ledger().Look(); err == nil && !proving.ProofsApply(p.Cluster) {
 		versions = a.abandoned(ctx, up)
 	}
 	wg.Wait()

@@ -11,7 +11,7 @@ import (
 
 func TestSuspects_EntryNamesPendingUpdate(t *testing.T) {
 	changes := []model.PackageChange{{Name: "image-2", To: "2"}, {Name: "meta", From: "1", To: "2"}}
-	entries := withheld.Of(named(changes, system.NamesOf(changes)), map[string]string{"image-2": "linux", "meta": "linux"})
+	entries := withheld.WithheldFor(named(changes, system.NamesOf(changes)), map[string]string{"image-2": "linux", "meta": "linux"})
 	if fmt.Sprint(entries) != "[meta=2]" {
 		t.Errorf("got %v", entries)
 	}

@@ -29,8 +29,8 @@ func checkCases(t *testing.T, base Edit, do func(*Rig) string, each Cases) {
 
 func setUp(r *Rig) {
 	mon := monitor.New(r.Config)
-	o := &executor.Outage{Task: executor.New(r.Config, mon, nil).NewTask(r.Picture()), Options: r.Up.Options}
-	agent := New(r.Config, mon, baseline.New(r.Config), inventory.New(r.Config, mon, nil))
+	o := &executor.Outage{Task: executor.NewExecutor(r.Config, mon, nil).NewTask(r.Picture()), Options: r.Up.Options}
+	agent := New(r.Config, mon, baseline.NewBaselineKeeper(r.Config), inventory.NewInventory(r.Config, mon, nil))
 	t := agent.newTurn(o, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded})
 	r.Part, r.Options, r.Outcome = t, &t.Options, &t.Outcome
 }

@@ -74,7 +74,7 @@ func (t *turn) declareLineage(ctx context.Context) error {
 	var rolling, halted []string
 	for _, up := range p.Runs() {
 		switch {
-		case !hostrun.Is(up) || up.Completed || !slices.Contains(up.Options.First, t.Self.ID):
+		case !hostrun.IsPatch(up) || up.Completed || !slices.Contains(up.Options.First, t.Self.ID):
 		case up.Phase == model.PhaseFailed:
 			halted = append(halted, hostrun.PatchID(up))
 		default:

@@ -29,7 +29,7 @@ func (p *hostPlan) addUndo(back host.WayBack) {
 func (a *Agent) returnsToWithheld(f host.Frozen) ([]model.Finding, error) {
 	byHand, failed, err := a.withheldFrom(planRequest{})
 	versions := slices.DeleteFunc(slices.Concat(byHand, failed), func(v model.PackageVersion) bool { return v.Version == "" })
-	names := update.Withheld(f.Packages, versions, f.Sources)
+	names := update.WithheldNames(f.Packages, versions, f.Sources)
 	if len(names) == 0 {
 		return nil, err
 	}

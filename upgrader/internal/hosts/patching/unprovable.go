@@ -20,7 +20,7 @@ func (a *Agent) unprovable(up *model.Upgrade) []model.Finding {
 		return nil
 	}
 	advice := model.Finding{Name: model.IgnoreUnproven, Severity: model.Advice}
-	updates, err := proving.Read(a.Records, time.Now(), func(f proving.Facts) ([]model.JudgedUpdate, error) {
+	updates, err := proving.ReadProofFacts(a.Records, time.Now(), func(f proving.ProofFacts) ([]model.JudgedUpdate, error) {
 		return unprovenAfterTurns(f, up)
 	})
 	switch {
@@ -36,7 +36,7 @@ func (a *Agent) unprovable(up *model.Upgrade) []model.Finding {
 }
 
 // unprovenAfterTurns applies the rule to the first hosts as their planned turns would leave them.
-func unprovenAfterTurns(f proving.Facts, up *model.Upgrade) (all []model.JudgedUpdate, err error) {
+func unprovenAfterTurns(f proving.ProofFacts, up *model.Upgrade) (all []model.JudgedUpdate, err error) {
 	rule, err := f.Rule(f.TermsOfRun(up))
 	if err != nil {
 		return nil, err
@@ -48,16 +48,16 @@ func unprovenAfterTurns(f proving.Facts, up *model.Upgrade) (all []model.JudgedU
 		case row == nil || dispatch.LeftBehind(*row):
 			first = append(first, h)
 		case len(h.Packages) > 0: // otherwise the run will make its first record
-			h.Observe(sightAfter(h.Host, *row.Host))
-			first = append(first, proof.NewFirstHost(h.Name, h.Host, h.Illness))
+			h.Observe(sightAfter(h.Proof, *row.Host))
+			first = append(first, proof.NewFirstHost(h.Name, h.Proof, h.Illness))
 		}
 	}
 	rule.First = first
 	for _, row := range up.Members {
-		if !proving.Follows(up, row.ID) {
+		if !proving.FollowsProofs(up, row.ID) {
 			continue
 		}
-		verdicts, err := judge(f, rule, up, row.ID, update.Group(row.Host.Packages, row.Host.Sources))
+		verdicts, err := judge(f, rule, up, row.ID, update.GroupUpdates(row.Host.Packages, row.Host.Sources))
 		if err != nil {
 			return nil, err
 		}
@@ -71,13 +71,13 @@ func unprovenAfterTurns(f proving.Facts, up *model.Upgrade) (all []model.JudgedU
 	return all, nil
 }
 
-func sightAfter(h proof.Host, w model.HostWork) proof.Sight {
+func sightAfter(h proof.Proof, w model.HostWork) proof.Sight {
 	s := proof.Sight{Installed: map[string]string{}, Sources: map[string]string{}}
 	for name, p := range h.Packages {
 		s.Installed[name] = p.Version
 		s.Sources[name] = p.Source
 	}
-	for _, u := range update.Group(w.Packages, w.Sources) {
+	for _, u := range update.GroupUpdates(w.Packages, w.Sources) {
 		for _, one := range u.Binaries {
 			name := system.BareName(one.Name)
 			s.Installed[name] = one.To

@@ -30,7 +30,7 @@ func TestUnprovable(t *testing.T) {
 		"n1: shop.service is down":       {work: model.HostWork{Packages: updates}, down: "shop.service is down"},
 		"the packages of n1 are unknown": {work: model.HostWork{LeftBehind: true}, noRecord: true},
 	} {
-		h := proof.Host{Down: first.down}
+		h := proof.Proof{Down: first.down}
 		if !first.noRecord {
 			h.Observe(proof.Sight{Installed: map[string]string{"jq": "1", kernel: "1"}})
 		}

@@ -19,7 +19,7 @@ type planRequest struct {
 	model.HostRun
 	RetriesFailed bool `json:"retries-failed,omitempty"`
 
-	run       *model.Upgrade          // nil in a dry run, and unless proving.Applies
+	run       *model.Upgrade          // nil in a dry run, and unless proving.ProofsApply
 	confirmed *model.ConfirmedUpdates // may be nil
 }
 
@@ -144,13 +144,13 @@ func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, q 
 func (a *Agent) withNeeded(ctx context.Context, keep []string, order model.HostRun, list []model.PackageVersion,
 	whole host.Frozen) ([]model.PackageVersion, error) {
 	suspects := order.Scheduled.Suspects
-	order.Packages = update.Withheld(whole.Packages, suspects, whole.Sources)
+	order.Packages = update.WithheldNames(whole.Packages, suspects, whole.Sources)
 	if len(order.Packages) == 0 || len(order.Packages) == len(whole.Packages) {
 		return suspects, nil
 	}
 	order.Security = false // whole has applied it
 	f, err := a.freezeWithout(ctx, "", keep, order, list)
-	return slices.Concat(suspects, withheld.Of(f.Packages, f.Sources)), err
+	return slices.Concat(suspects, withheld.WithheldFor(f.Packages, f.Sources)), err
 }
 
 // unwanted returns the updates in f that a search or a catch-up must not install. New packages follow the updates that need them.
@@ -161,11 +161,11 @@ func (a *Agent) unwanted(ctx context.Context, q planRequest, f host.Frozen) (_ [
 			return nil, err
 		}
 	}
-	names := update.Withheld(f.Packages, wanted, f.Sources)
+	names := update.WithheldNames(f.Packages, wanted, f.Sources)
 	others := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool {
 		return one.From == "" || slices.Contains(names, one.Name)
 	})
-	return withheld.Of(others, f.Sources), nil
+	return withheld.WithheldFor(others, f.Sources), nil
 }
 
 // leaveOutWithheld takes the versions that were withheld since the run's start, or are not admitted, out of this host's patch.

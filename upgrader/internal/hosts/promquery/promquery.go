@@ -26,11 +26,11 @@ import (
 )
 
 const (
-	// Timeout is how long a query may take.
-	Timeout     = 10 * time.Second
-	answerLimit = 1 << 20
-	urlLimit    = 2 << 10
-	caLimit     = 32 << 10
+	// QueryTimeout is how long a query may take.
+	QueryTimeout = 10 * time.Second
+	answerLimit  = 1 << 20
+	urlLimit     = 2 << 10
+	caLimit      = 32 << 10
 )
 
 // ErrQuery marks the errors that only another query can mend.
@@ -39,8 +39,8 @@ var ErrQuery = errors.New("invalid query")
 // ErrAddress marks the answers that only another URL, CA or header can mend.
 var ErrAddress = errors.New("wrong URL, CA or header")
 
-// Check returns an error unless a server's URL, certificates and header are well-formed.
-func Check(s model.AlertServer) error {
+// CheckAlertSource returns an error unless a server's URL, certificates and header are well-formed.
+func CheckAlertSource(s model.AlertServer) error {
 	u, err := url.Parse(s.URL)
 	switch {
 	case len(s.URL) > urlLimit || len(s.CA) > caLimit:
@@ -57,12 +57,14 @@ func Check(s model.AlertServer) error {
 	return err
 }
 
-// Place returns the part of the URL that is safe to display.
-func Place(s model.AlertServer) string { return post.Place(model.Receiver{URL: s.URL}) }
+// AlertSourcePlace returns the part of the URL that is safe to display.
+func AlertSourcePlace(s model.AlertServer) string {
+	return post.ReceiverPlace(model.Receiver{URL: s.URL})
+}
 
 // Firing returns the sorted labels of the series that a query returns, without Theseus's own alerts.
 func Firing(ctx context.Context, s model.AlertServer, query string) (series []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
 	x := newExchange(s)
 	a, err := x.ask(ctx, s.URL, query)
@@ -86,7 +88,7 @@ func Firing(ctx context.Context, s model.AlertServer, query string) (series []st
 		}
 	}
 	if doubt := a.doubt(); len(series) == 0 && doubt != "" {
-		return nil, fmt.Errorf("%s: series may be missing from its answer: %.200s", Place(s), quote(s, doubt))
+		return nil, fmt.Errorf("%s: series may be missing from its answer: %.200s", AlertSourcePlace(s), quote(s, doubt))
 	}
 	slices.Sort(series)
 	return slices.Compact(series), nil
@@ -207,19 +209,19 @@ func (x *exchange) send(ctx context.Context, method string, u *url.URL, form str
 func (x *exchange) explain(s model.AlertServer, err error) error {
 	_, tooLong := errors.AsType[*http.MaxBytesError](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	why := cmp.Or(post.ConnectionCause(err, Timeout), "it does not answer as Prometheus does")
+	why := cmp.Or(post.ConnectionCause(err, QueryTimeout), "it does not answer as Prometheus does")
 	switch {
 	case tooLong:
 		why = "its answer exceeds 1 MiB: narrow the query"
 	case x.status == http.StatusUnauthorized, x.status == http.StatusForbidden:
 		return fmt.Errorf("%w: %s answered %d: check the user and the password, and any header that it needs, "+
-			"such as Mimir's X-Scope-OrgID", ErrAddress, Place(s), x.status)
+			"such as Mimir's X-Scope-OrgID", ErrAddress, AlertSourcePlace(s), x.status)
 	case x.status == http.StatusNotFound, x.status == http.StatusBadRequest, x.status/100 == 3:
-		return fmt.Errorf("%w: %s answered %d; the URL needs the right scheme, and ends where /api/v1 begins", ErrAddress, Place(s), x.status)
+		return fmt.Errorf("%w: %s answered %d; the URL needs the right scheme, and ends where /api/v1 begins", ErrAddress, AlertSourcePlace(s), x.status)
 	case untrusted, errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("%w: %s: %s", ErrAddress, Place(s), why)
+		return fmt.Errorf("%w: %s: %s", ErrAddress, AlertSourcePlace(s), why)
 	case x.status >= http.StatusBadRequest:
 		why = fmt.Sprint("it answered ", x.status, " ", http.StatusText(x.status))
 	}
-	return errors.New(Place(s) + ": " + why)
+	return errors.New(AlertSourcePlace(s) + ": " + why)
 }

@@ -77,9 +77,9 @@ func wantAnswer(t *testing.T, s model.AlertServer, query, want string) {
 func TestFiring_RealPrometheus(t *testing.T) {
 	began := time.Now()
 	s := startPrometheus(t)
-	uptime, known := Uptime(t.Context(), s)
+	uptime, known := SourceUptime(t.Context(), s)
 	for try := 0; !known && try < 30; try++ { // a busy machine may miss the timeout
-		uptime, known = Uptime(t.Context(), s)
+		uptime, known = SourceUptime(t.Context(), s)
 	}
 	if !known || uptime > time.Since(began) {
 		t.Errorf("after %v its uptime is %v, %v", time.Since(began), uptime, known)
@@ -160,7 +160,7 @@ func TestCheck_BadServers(t *testing.T) {
 		{URL: "http://p", Header: "A: " + strings.Repeat("secret", headerLimit)},
 		{URL: "http://p", CA: "x"}, {URL: "https://p", CA: "x"}, {URL: "https://p/" + strings.Repeat("secret", urlLimit)},
 	} {
-		if err := Check(s); err == nil || strings.Contains(err.Error(), "secret") {
+		if err := CheckAlertSource(s); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%.40s: got %v", s.URL, err)
 		}
 	}
@@ -169,9 +169,9 @@ func TestCheck_BadServers(t *testing.T) {
 func TestExamine_RealReceiver(t *testing.T) {
 	s := startPrometheus(t, "--web.enable-remote-write-receiver")
 	const query = `ALERTS{severity="page"}`
-	r := Examine(t.Context(), s, query)
+	r := ExamineQuery(t.Context(), s, query)
 	for try := 0; r.Failed && try < 30; try++ { // a busy machine may miss the timeout
-		r = Examine(t.Context(), s, query)
+		r = ExamineQuery(t.Context(), s, query)
 	}
 	if got := verdict(r); !strings.HasPrefix(got, "doubt") || !strings.Contains(got, "another server") {
 		t.Errorf("got %s, want a doubt", got)

@@ -27,17 +27,17 @@ const (
 	listLimit = 32 << 20
 )
 
-// Reach says whether the empty answer to a query means that nothing fires. The zero value has no objection.
-type Reach struct {
+// QueryReach says whether the empty answer to a query means that nothing fires. The zero value has no objection.
+type QueryReach struct {
 	Never  string // why the query can return no alert
 	Doubt  string // why it may be unable to, if that is not certain
 	Failed bool   // the server has not answered, so an earlier result is better than this one
 }
 
-// Examine compares a query with the rules and the series that a server has. It objects only to a query about alerts, because
+// ExamineQuery compares a query with the rules and the series that a server has. It objects only to a query about alerts, because
 // any other metric may be missing for a good reason, such as a counter before the first error.
-func Examine(ctx context.Context, s model.AlertServer, query string) Reach {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+func ExamineQuery(ctx context.Context, s model.AlertServer, query string) QueryReach {
+	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
 	e := examiner{server: s, values: map[string][]string{}}
 	shape := shapeOf(query)
@@ -45,7 +45,7 @@ func Examine(ctx context.Context, s model.AlertServer, query string) Reach {
 	for i, one := range shape.selectors {
 		r, err := e.examine(ctx, one)
 		if err != nil {
-			return Reach{Doubt: "it is unchecked whether the query can match an alert: " + err.Error(), Failed: !errors.Is(err, errNoList)}
+			return QueryReach{Doubt: "it is unchecked whether the query can match an alert: " + err.Error(), Failed: !errors.Is(err, errNoList)}
 		}
 		if i == 0 && r.Never != "" && !shape.anyOne {
 			return r
@@ -58,9 +58,9 @@ func Examine(ctx context.Context, s model.AlertServer, query string) Reach {
 		}
 	}
 	if len(never) > 0 && len(never) == len(shape.selectors) {
-		return Reach{Never: never[0]}
+		return QueryReach{Never: never[0]}
 	}
-	return Reach{Doubt: cmp.Or(doubts...)}
+	return QueryReach{Doubt: cmp.Or(doubts...)}
 }
 
 // examiner asks a server for each list at most once.
@@ -83,21 +83,21 @@ type rule struct {
 // errNoList marks a server that lacks a route, or a proxy that does not pass it on.
 var errNoList = errors.New("does not list")
 
-func (e *examiner) examine(ctx context.Context, s selector) (Reach, error) {
+func (e *examiner) examine(ctx context.Context, s selector) (QueryReach, error) {
 	switch s.name {
 	case "":
-		return Reach{}, nil
+		return QueryReach{}, nil
 	case alertsMetric:
 		return e.examineAlerts(ctx, s)
 	}
 	names, err := e.valuesOf(ctx, prom.MetricNameLabel, fmt.Sprintf("{__name__=%q}", s.name))
 	switch {
 	case err != nil, slices.Contains(names, s.name):
-		return Reach{}, err
+		return QueryReach{}, err
 	case s.meansAlerts():
-		return Reach{Never: fmt.Sprintf("%s has no metric %s: write %s", Place(e.server), s.name, alertsMetric)}, nil
+		return QueryReach{Never: fmt.Sprintf("%s has no metric %s: write %s", AlertSourcePlace(e.server), s.name, alertsMetric)}, nil
 	}
-	return Reach{Doubt: fmt.Sprintf("%s has no metric %.100s yet: check that name", Place(e.server), s.name)}, nil
+	return QueryReach{Doubt: fmt.Sprintf("%s has no metric %.100s yet: check that name", AlertSourcePlace(e.server), s.name)}, nil
 }
 
 // meansAlerts reports whether a selector's name is a misspelling of ALERTS.
@@ -107,14 +107,14 @@ func (s selector) meansAlerts() bool {
 	return similar && len(s.name) <= len(alertsMetric)+1
 }
 
-func (e *examiner) examineAlerts(ctx context.Context, s selector) (Reach, error) {
+func (e *examiner) examineAlerts(ctx context.Context, s selector) (QueryReach, error) {
 	for _, m := range s.matchers {
 		if m.label == stateLabel && !m.matches("firing") && !m.matches("pending") {
-			return Reach{Never: fmt.Sprintf(`no alert has %.100s: write alertstate="firing"`, plain(m.text))}, nil
+			return QueryReach{Never: fmt.Sprintf(`no alert has %.100s: write alertstate="firing"`, plain(m.text))}, nil
 		}
 	}
 	if err := e.readRules(ctx); err != nil {
-		return Reach{}, err
+		return QueryReach{}, err
 	}
 	var conditions []string
 	for _, m := range s.matchers {
@@ -129,21 +129,21 @@ func (e *examiner) examineAlerts(ctx context.Context, s selector) (Reach, error)
 		}
 		counted++
 		if can, err := e.canMatch(ctx, r, s); can || err != nil {
-			return Reach{}, err
+			return QueryReach{}, err
 		}
 	}
 	why := fmt.Sprintf("no rule of %s, apart from those of Theseus, gives %.100s%s: correct the query",
-		Place(e.server), plain(strings.Join(conditions, ",")), e.severities(s))
+		AlertSourcePlace(e.server), plain(strings.Join(conditions, ",")), e.severities(s))
 	if counted == 0 {
-		why = Place(e.server) + " has no alerting rule, apart from any of Theseus: load your rules there"
+		why = AlertSourcePlace(e.server) + " has no alerting rule, apart from any of Theseus: load your rules there"
 	}
 	switch alone, err := standsAlone(ctx, e.server); {
 	case err != nil:
-		return Reach{}, err
+		return QueryReach{}, err
 	case alone:
-		return Reach{Never: why}, nil
+		return QueryReach{Never: why}, nil
 	}
-	return Reach{Doubt: why + ", unless another server sends these alerts"}, nil
+	return QueryReach{Doubt: why + ", unless another server sends these alerts"}, nil
 }
 
 // severities names the severities that the rules give, if a selector asks for one.
@@ -211,7 +211,7 @@ func (e *examiner) readRules(ctx context.Context) (err error) {
 			e.rules[i].group = ""
 		}
 	case len(e.rules) == 0: // Thanos and VictoriaMetrics give an empty list while another program has the rules
-		return fmt.Errorf("%s %w its rules", Place(e.server), errNoList)
+		return fmt.Errorf("%s %w its rules", AlertSourcePlace(e.server), errNoList)
 	}
 	e.haveRules = true
 	return nil
@@ -251,7 +251,7 @@ func (e *examiner) valuesOf(ctx context.Context, label, series string) ([]string
 func get[T any](ctx context.Context, s model.AlertServer, what, route string, form url.Values) (data T, err error) {
 	u, err := url.Parse(s.URL)
 	if err != nil {
-		return data, fmt.Errorf("%s %w %s", Place(s), errNoList, what)
+		return data, fmt.Errorf("%s %w %s", AlertSourcePlace(s), errNoList, what)
 	}
 	u = u.JoinPath("api/v1", route)
 	u.RawQuery = strings.Trim(u.RawQuery+"&"+form.Encode(), "&")
@@ -260,7 +260,7 @@ func get[T any](ctx context.Context, s model.AlertServer, what, route string, fo
 	text, err := x.send(ctx, http.MethodGet, u, "")
 	busy := x.status == http.StatusTooManyRequests || x.status >= http.StatusInternalServerError
 	if err != nil || busy {
-		return data, fmt.Errorf("%s has failed to list %s", Place(s), what)
+		return data, fmt.Errorf("%s has failed to list %s", AlertSourcePlace(s), what)
 	}
 	var a struct {
 		Status    string
@@ -269,10 +269,10 @@ func get[T any](ctx context.Context, s model.AlertServer, what, route string, fo
 		Data      T
 	}
 	if json.Unmarshal(text, &a) != nil || a.Status != "success" {
-		return data, fmt.Errorf("%s %w %s", Place(s), errNoList, what)
+		return data, fmt.Errorf("%s %w %s", AlertSourcePlace(s), errNoList, what)
 	}
 	if a.IsPartial || len(a.Warnings) > 0 {
-		return data, fmt.Errorf("%s has listed only a part of %s", Place(s), what)
+		return data, fmt.Errorf("%s has listed only a part of %s", AlertSourcePlace(s), what)
 	}
 	return a.Data, nil
 }

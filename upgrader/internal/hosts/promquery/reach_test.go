@@ -18,8 +18,8 @@ const quietRules = `  - {record: load, expr: vector(1), labels: {env: production
   - {alert: TheseusStuck, expr: load > 3, labels: {severity: page}}
 `
 
-// verdict returns a Reach as one text.
-func verdict(r Reach) string {
+// verdict returns a QueryReach as one text.
+func verdict(r QueryReach) string {
 	switch {
 	case r.Never != "":
 		return "never: " + r.Never
@@ -58,9 +58,9 @@ func examineQuietRules(t *testing.T, s model.AlertServer) {
 		`load offset 1m > 1`:                                            "well",
 		`increase(errors_total[5m]) > 0`:                                "doubt",
 	} {
-		r := Examine(t.Context(), s, query)
+		r := ExamineQuery(t.Context(), s, query)
 		for try := 0; r.Failed && try < 30; try++ { // a busy machine may miss the timeout
-			r = Examine(t.Context(), s, query)
+			r = ExamineQuery(t.Context(), s, query)
 		}
 		if got := verdict(r); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", query, got, want)
@@ -84,7 +84,7 @@ func TestExamine_OtherServers(t *testing.T) {
 			w.WriteHeader(c.status)
 			io.WriteString(w, map[string]string{"/api/v1/rules": c.rules, "/api/v1/status/runtimeinfo": c.info}[r.URL.Path])
 		}))
-		if got := verdict(Examine(t.Context(), model.AlertServer{URL: server.URL}, "ALERTS")); !strings.HasPrefix(got, c.want) {
+		if got := verdict(ExamineQuery(t.Context(), model.AlertServer{URL: server.URL}, "ALERTS")); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 		server.Close()
@@ -120,7 +120,7 @@ func TestExamine_AlertsOfOthers(t *testing.T) {
 	} {
 		s := serveData(t, map[string]string{"rules": shopRules, "status/runtimeinfo": c.info, "status/flags": c.flags,
 			"status/config": `{"yaml":"` + c.config + `"}`, "label/alertgroup/values": "[]"})
-		if got := verdict(Examine(t.Context(), s, c.query)); !strings.HasPrefix(got, c.want) {
+		if got := verdict(ExamineQuery(t.Context(), s, c.query)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
@@ -133,7 +133,7 @@ func TestSurvey(t *testing.T) {
 		`ALERTS{alertname="Slow"}`: "{{1 true} false []} <nil>",
 		`up == 0`:                  "{{2 true} false [Down]} <nil>",
 	} {
-		if got := fmt.Sprint(Survey(t.Context(), s, query)); got != want {
+		if got := fmt.Sprint(SurveyBacking(t.Context(), s, query)); got != want {
 			t.Errorf("%s: got %s, want %s", query, got, want)
 		}
 	}

@@ -17,9 +17,9 @@ type Backing struct {
 	Unsettled []string // the rules that are pending, or have not run yet
 }
 
-// Survey asks a server for its Backing. It counts only the rules whose alerts a query may select.
-func Survey(ctx context.Context, s model.AlertServer, query string) (b Backing, err error) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+// SurveyBacking asks a server for its Backing. It counts only the rules whose alerts a query may select.
+func SurveyBacking(ctx context.Context, s model.AlertServer, query string) (b Backing, err error) {
+	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
 	if b.Alone, err = standsAlone(ctx, s); b.Alone || err != nil {
 		return b, err

@@ -10,9 +10,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Uptime returns how long a server has run, by its own clock. Some other servers with Prometheus's API do not tell.
-func Uptime(ctx context.Context, s model.AlertServer) (_ time.Duration, known bool) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+// SourceUptime returns how long a server has run, by its own clock. Some other servers with Prometheus's API do not tell.
+func SourceUptime(ctx context.Context, s model.AlertServer) (_ time.Duration, known bool) {
+	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
 	u, err := url.Parse(s.URL)
 	if err != nil {

@@ -44,7 +44,7 @@ func isFault(w model.BakeWait) bool {
 }
 
 // clocks returns the present clocks of a host, including those in its record whose runs have ended.
-func (f Facts) clocks(id string, h proof.Host) (proof.Clocks, error) {
+func (f ProofFacts) clocks(id string, h proof.Proof) (proof.Clocks, error) {
 	clocks := proof.Clocks{}
 	missing := maps.Clone(h.Clocks)
 	for _, up := range f.Runs() {
@@ -73,7 +73,7 @@ func runsKey(p ledger.Picture, id string) (key string, bakes bool) {
 			c.Passed = c.Passed.Truncate(c.Bake / 10)
 			key += fmt.Sprint(up.RunID(), c)
 			bakes = bakes || dispatch.Baking(up)
-		} else if Follows(up, id) && up.Phase == model.PhaseRolling && up.Member(id) != nil {
+		} else if FollowsProofs(up, id) && up.Phase == model.PhaseRolling && up.Member(id) != nil {
 			key += up.RunID()
 		}
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Facts holds the records that the rule needs. It is valid only as long as its view.
-type Facts struct {
+// ProofFacts holds the records that the rule needs. It is valid only as long as its view.
+type ProofFacts struct {
 	ledger.Picture
 	Schedules []model.PatchScheduleStatus
 	Withheld  []model.Withheld
@@ -30,10 +30,10 @@ type Facts struct {
 	Now       time.Time
 }
 
-// Read calls use with the present facts.
-func Read[T any](records ledger.Records, now time.Time, use func(Facts) (T, error)) (T, error) {
+// ReadProofFacts calls use with the present facts.
+func ReadProofFacts[T any](records ledger.Records, now time.Time, use func(ProofFacts) (T, error)) (T, error) {
 	return fsm.Read(records, func(v *fsm.View) (none T, err error) {
-		f := Facts{View: v, Now: now}
+		f := ProofFacts{View: v, Now: now}
 		if f.Picture, err = ledger.Read(v); err != nil {
 			return none, err
 		}
@@ -47,20 +47,20 @@ func Read[T any](records ledger.Records, now time.Time, use func(Facts) (T, erro
 	})
 }
 
-// Applies reports whether a cluster's protocol level has the record and the rule.
-func Applies(cluster model.Cluster) bool { return cluster.Level >= fsm.ServingLevel }
+// ProofsApply reports whether a cluster's protocol level has the record and the rule.
+func ProofsApply(cluster model.Cluster) bool { return cluster.Level >= fsm.ServingLevel }
 
-// Follows reports whether a host of a run gets only the updates that the rule admits.
-func Follows(up *model.Upgrade, id string) bool {
+// FollowsProofs reports whether a host of a run gets only the updates that the rule admits.
+func FollowsProofs(up *model.Upgrade, id string) bool {
 	staged := hostrun.Purpose(up) == model.PatchCatchUp || len(up.Options.First) > 0
 	return hostrun.Updates(up) && staged && !slices.Contains(up.Options.First, id)
 }
 
 // Host returns the record of a member's host.
-func (f Facts) Host(id string) (proof.Host, error) { return f.View.HostProof(id) }
+func (f ProofFacts) Host(id string) (proof.Proof, error) { return f.View.HostProof(id) }
 
-// Terms are the options that the rule depends on.
-type Terms struct {
+// ProofTerms are the options that the rule depends on.
+type ProofTerms struct {
 	Staged bool
 	First  []string // IDs
 	Bake   time.Duration
@@ -74,17 +74,17 @@ type Terms struct {
 }
 
 // TermsOfSchedule returns the present terms of a schedule.
-func (f Facts) TermsOfSchedule(s model.PatchSchedule) Terms {
+func (f ProofFacts) TermsOfSchedule(s model.PatchSchedule) ProofTerms {
 	o := cmp.Or(s.Options, &model.PatchOptions{})
-	t := Terms{Staged: o.First != "", Ignore: o.Ignore, RequireApproval: o.RequireApproval, Schedule: &s.Name}
+	t := ProofTerms{Staged: o.First != "", Ignore: o.Ignore, RequireApproval: o.RequireApproval, Schedule: &s.Name}
 	t.First, _ = label.Scheduled(s, f.Members, f.Labels)
 	t.Bake, _ = timetext.Duration(o.Bake) // 0 without the option; it was checked when the schedule was set
 	return t
 }
 
 // OwnTerms returns the terms in the record of a run.
-func OwnTerms(up *model.Upgrade) Terms {
-	t := Terms{Staged: true, First: up.Options.First, Bake: dispatch.BakeTime(up.Options), Ignore: up.Options.Ignore,
+func OwnTerms(up *model.Upgrade) ProofTerms {
+	t := ProofTerms{Staged: true, First: up.Options.First, Bake: dispatch.BakeTime(up.Options), Ignore: up.Options.Ignore,
 		RequireApproval: up.Options.RequiresApproval(), Run: up.ID}
 	scheduled := up.Archive.Hosts.Scheduled
 	if scheduled != nil {
@@ -101,7 +101,7 @@ func OwnTerms(up *model.Upgrade) Terms {
 }
 
 // TermsOfRun returns the terms of a run that has hosts which follow others. Its schedule may have first hosts that take no part.
-func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
+func (f ProofFacts) TermsOfRun(up *model.Upgrade) ProofTerms {
 	t := OwnTerms(up)
 	for _, s := range f.Schedules {
 		if t.Schedule != nil && s.Name == *t.Schedule {
@@ -114,12 +114,12 @@ func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
 }
 
 // Rule returns the rule for some terms.
-func (f Facts) Rule(t Terms) (proof.Rule, error) {
+func (f ProofFacts) Rule(t ProofTerms) (proof.ProofRule, error) {
 	approved, err := f.View.Approved(t.Run, t.Schedule)
 	if err != nil {
-		return proof.Rule{}, err
+		return proof.ProofRule{}, err
 	}
-	r := proof.Rule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.Now,
+	r := proof.ProofRule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.Now,
 		RequireApproval: t.RequireApproval, Approved: approved}
 	for _, w := range f.Withheld {
 		if w.Run == "" || !slices.Contains(t.Ignore, hostrun.FindingFailedUpdate) {
@@ -157,7 +157,7 @@ func (f Facts) Rule(t Terms) (proof.Rule, error) {
 }
 
 // illness describes a fault that a first host has reported, or that a bake has found there. It returns "" if there is none.
-func (f Facts) illness(m model.Member) string {
+func (f ProofFacts) illness(m model.Member) string {
 	for _, in := range m.Services {
 		if !in.Healthy && !f.Estate().Disturbed(m.ID) {
 			return in.Service + " is not healthy"
@@ -173,7 +173,7 @@ func (f Facts) illness(m model.Member) string {
 }
 
 // isFirst reports whether a schedule or an open run tries its updates on a host.
-func (f Facts) isFirst(id string) bool {
+func (f ProofFacts) isFirst(id string) bool {
 	inRun := func(up *model.Upgrade) bool {
 		return up.Phase != model.PhaseFinished && slices.Contains(up.Options.First, id)
 	}
@@ -183,13 +183,13 @@ func (f Facts) isFirst(id string) bool {
 	return slices.ContainsFunc(f.Runs(), inRun) || slices.ContainsFunc(f.Schedules, inSchedule)
 }
 
-// Planned returns the updates that a run has downloaded for a host that waits for its turn.
-func Planned(up *model.Upgrade, id string) []update.Update {
+// PlannedUpdates returns the updates that a run has downloaded for a host that waits for its turn.
+func PlannedUpdates(up *model.Upgrade, id string) []update.Update {
 	row := up.Member(id)
 	if !hostrun.Updates(up) || up.Status() != "working" || row == nil || row.Host == nil || rollout.Finished(*row) {
 		return nil
 	}
-	return update.Group(row.Host.Packages, row.Host.Sources)
+	return update.GroupUpdates(row.Host.Packages, row.Host.Sources)
 }
 
 // DownloadsOf returns the ID under which a host has frozen its updates for a run.

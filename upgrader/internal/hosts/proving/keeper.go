@@ -20,18 +20,18 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Keeper keeps the record of this host.
-type Keeper struct {
+// ProofKeeper keeps the record of this host.
+type ProofKeeper struct {
 	*local.Config
 	baselines *baseline.Keeper
-	inventory *inventory.Watcher
+	inventory *inventory.Inventory
 	busy      chan struct{} // holds a value while the record is being changed
 	hasDown   atomic.Bool   // the record names a unit that is down, or a loss
 }
 
-// New returns a Keeper that answers other members. Call Run too.
-func New(c *local.Config, baselines *baseline.Keeper, packages *inventory.Watcher) *Keeper {
-	k := &Keeper{Config: c, baselines: baselines, inventory: packages, busy: make(chan struct{}, 1)}
+// NewProofKeeper returns a ProofKeeper that answers other members. Call Run too.
+func NewProofKeeper(c *local.Config, baselines *baseline.Keeper, packages *inventory.Inventory) *ProofKeeper {
+	k := &ProofKeeper{Config: c, baselines: baselines, inventory: packages, busy: make(chan struct{}, 1)}
 	local.Handle(c.Cluster, PathLook, k.answerLook)
 	local.Handle(c.Cluster, PathReview, k.Review)
 	return k
@@ -47,7 +47,7 @@ const (
 )
 
 // Run keeps the record current until ctx ends.
-func (k *Keeper) Run(ctx context.Context) error {
+func (k *ProofKeeper) Run(ctx context.Context) error {
 	var status *model.HostStatus
 	var stamp, tried string
 	var failure error // of the last look; it is repeated after the inventory's next one
@@ -57,7 +57,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			return nil
 		}
 		p, err := k.Ledger().Look()
-		if err != nil || !Applies(p.Cluster) || k.inTurn(p) {
+		if err != nil || !ProofsApply(p.Cluster) || k.inTurn(p) {
 			return err
 		}
 		key, bakes := runsKey(p, k.Self.ID)
@@ -82,7 +82,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	})
 }
 
-func (k *Keeper) inTurn(p ledger.Picture) bool {
+func (k *ProofKeeper) inTurn(p ledger.Picture) bool {
 	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return fsm.ChangesHost(up, k.Self.ID) })
 }
 
@@ -96,7 +96,7 @@ type draft struct {
 	received []model.PackageChange // see proof.Sight
 }
 
-func (k *Keeper) readDraft(f Facts) (d draft, err error) {
+func (k *ProofKeeper) readDraft(f ProofFacts) (d draft, err error) {
 	d = draft{Picture: f.Picture, withheld: f.Withheld, isFirst: f.isFirst(k.Self.ID)}
 	d.Member = k.Self.ID
 	if d.Host, err = f.Host(d.Member); err != nil {
@@ -107,7 +107,7 @@ func (k *Keeper) readDraft(f Facts) (d draft, err error) {
 }
 
 // change writes the record if edit has changed it.
-func (k *Keeper) change(ctx context.Context, edit func(context.Context, *draft) error) error {
+func (k *ProofKeeper) change(ctx context.Context, edit func(context.Context, *draft) error) error {
 	ctx, cancel := context.WithTimeout(ctx, LookLimit)
 	defer cancel()
 	select {
@@ -119,8 +119,8 @@ func (k *Keeper) change(ctx context.Context, edit func(context.Context, *draft) 
 	if err := k.Cluster.ReadIndex(ctx); err != nil {
 		return err
 	}
-	d, err := Read(k.Records, time.Now(), k.readDraft)
-	if err != nil || !Applies(d.Cluster) {
+	d, err := ReadProofFacts(k.Records, time.Now(), k.readDraft)
+	if err != nil || !ProofsApply(d.Cluster) {
 		return err
 	}
 	old, _ := json.Marshal(d.Host) // it has just been decoded
@@ -135,7 +135,7 @@ func (k *Keeper) change(ctx context.Context, edit func(context.Context, *draft) 
 }
 
 // Look brings the record up to date, unless the host is in its turn.
-func (k *Keeper) Look(ctx context.Context) error {
+func (k *ProofKeeper) Look(ctx context.Context) error {
 	return k.change(ctx, func(ctx context.Context, d *draft) error {
 		if k.inTurn(d.Picture) {
 			return nil
@@ -145,7 +145,7 @@ func (k *Keeper) Look(ctx context.Context) error {
 }
 
 // answerLook gives each error a type, so that the caller can tell it from silence.
-func (k *Keeper) answerLook(ctx context.Context, none struct{}) (struct{}, error) {
+func (k *ProofKeeper) answerLook(ctx context.Context, none struct{}) (struct{}, error) {
 	if err := k.Look(ctx); err != nil {
 		return none, model.Problemf(model.Unavailable, "%w", err)
 	}
@@ -153,7 +153,7 @@ func (k *Keeper) answerLook(ctx context.Context, none struct{}) (struct{}, error
 }
 
 // LookIfFirst brings the record of a first host up to date. A run calls it before it changes the host, and when the turn has passed.
-func (k *Keeper) LookIfFirst(ctx context.Context, run string, received ...model.PackageChange) error {
+func (k *ProofKeeper) LookIfFirst(ctx context.Context, run string, received ...model.PackageChange) error {
 	changesToo := func(up *model.Upgrade) bool { return up.ID != run && fsm.ChangesHost(up, k.Self.ID) }
 	return k.change(ctx, func(ctx context.Context, d *draft) error {
 		if !d.isFirst || slices.ContainsFunc(d.Runs(), changesToo) {
@@ -165,7 +165,7 @@ func (k *Keeper) LookIfFirst(ctx context.Context, run string, received ...model.
 }
 
 // BeforeUndo records that the host goes back from some versions.
-func (k *Keeper) BeforeUndo(ctx context.Context, changes []model.PackageChange) error {
+func (k *ProofKeeper) BeforeUndo(ctx context.Context, changes []model.PackageChange) error {
 	return k.change(ctx, func(_ context.Context, d *draft) error {
 		d.Host.Move(changes)
 		return nil
@@ -173,7 +173,7 @@ func (k *Keeper) BeforeUndo(ctx context.Context, changes []model.PackageChange) 
 }
 
 // BeforeInstall records that a turn uses up the downloads of a run.
-func (k *Keeper) BeforeInstall(ctx context.Context, run string) error {
+func (k *ProofKeeper) BeforeInstall(ctx context.Context, run string) error {
 	return k.change(ctx, func(_ context.Context, d *draft) error {
 		d.Host.Spend(run)
 		return nil

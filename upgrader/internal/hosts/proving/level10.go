@@ -9,13 +9,13 @@ import (
 )
 
 // adoptLevel10 fills a first host's first record with the versions that protocol level 10 has proved, and the time of its open bakes.
-func (k *Keeper) adoptLevel10(d *draft, s model.HostStatus) error {
+func (k *ProofKeeper) adoptLevel10(d *draft, s model.HostStatus) error {
 	for _, up := range d.Runs() {
 		if _, watched := d.clocks[up.RunID()]; watched && up.Bake != nil {
 			d.Host.AdoptBake(up.RunID(), hostrun.Changes(up))
 		}
 	}
-	_, err := Read(k.Records, time.Now(), func(f Facts) (none struct{}, err error) {
+	_, err := ReadProofFacts(k.Records, time.Now(), func(f ProofFacts) (none struct{}, err error) {
 		for _, schedule := range f.Schedules {
 			progress, err := f.View.ScheduleProgress(schedule.Name)
 			if err != nil {

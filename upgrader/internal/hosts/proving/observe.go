@@ -17,7 +17,7 @@ import (
 )
 
 // observe compares the host with its record.
-func (k *Keeper) observe(ctx context.Context, d *draft) error {
+func (k *ProofKeeper) observe(ctx context.Context, d *draft) error {
 	s, err := k.System.Status(ctx)
 	if err != nil {
 		return err
@@ -29,12 +29,12 @@ func (k *Keeper) observe(ctx context.Context, d *draft) error {
 		return nil
 	case len(s.Installed) == 0:
 		return errors.New(cmp.Or(s.Unknown, "the package manager lists none"))
-	case len(s.Installed) > proof.PackageLimit:
+	case len(s.Installed) > proof.ProofPackageLimit:
 		return model.Problemf(model.Refused, "it has more than %d, which is the limit: remove some, or patch it without --first",
-			proof.PackageLimit)
+			proof.ProofPackageLimit)
 	}
 	if h.Platform != update.Platform(s.Platform) { // the time on another release proves nothing
-		*h = proof.Host{Revision: h.Revision, Platform: update.Platform(s.Platform)}
+		*h = proof.Proof{Revision: h.Revision, Platform: update.Platform(s.Platform)}
 	}
 	sources := k.PackageSources(ctx)
 	changed, dropped := h.Observe(proof.Sight{Installed: s.Installed, Sources: sources, OldCode: unusedCode(s),
@@ -80,10 +80,10 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 		}
 	}
 	for _, up := range d.Runs() {
-		if !Follows(up, d.Member) {
+		if !FollowsProofs(up, d.Member) {
 			continue
 		}
-		for _, u := range Planned(up, d.Member) {
+		for _, u := range PlannedUpdates(up, d.Member) {
 			o := d.Host.Offer(asListed(u, s), up.Started)
 			if hostrun.Purpose(up) == model.PatchRegular && up.Member(d.Member).Step == model.StepWaiting {
 				o.Kept = proof.Download{Run: up.RunID(), Schedule: up.Archive.Hosts.Scheduled.Schedule}
@@ -97,7 +97,7 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 	}
 	delete(byReason, system.LeftOutSelf)
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		for _, u := range update.Group(byReason[reason], sources) {
+		for _, u := range update.GroupUpdates(byReason[reason], sources) {
 			o := d.Host.Offer(u, ledger.Stamp())
 			o.Withdrawn = false
 			add(o)
@@ -139,17 +139,17 @@ func (d *draft) entriesFor(dropped []model.PackageChange, sources map[string]str
 			lasting = append(lasting, w.PackageVersion)
 		}
 	}
-	for _, u := range update.Group(dropped, sources) {
-		if len(update.Withheld(u.Binaries, lasting, sources)) > 0 {
+	for _, u := range update.GroupUpdates(dropped, sources) {
+		if len(update.WithheldNames(u.Binaries, lasting, sources)) > 0 {
 			continue
 		}
-		for _, one := range withheld.Of(u.Binaries, sources) {
-			all = append(all, model.Withheld{PackageVersion: one, Reason: withheld.Reason("another tool has downgraded it on " + name)})
+		for _, one := range withheld.WithheldFor(u.Binaries, sources) {
+			all = append(all, model.Withheld{PackageVersion: one, Reason: withheld.ShortReason("another tool has downgraded it on " + name)})
 		}
 	}
 	return all
 }
 
 func (d *draft) withholds(u update.Update, sources map[string]string) bool {
-	return len(update.Withheld(u.Binaries, withheld.Versions(d.withheld), sources)) > 0
+	return len(update.WithheldNames(u.Binaries, withheld.WithheldVersions(d.withheld), sources)) > 0
 }

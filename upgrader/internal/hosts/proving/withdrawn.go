@@ -11,7 +11,7 @@ import (
 )
 
 // Review is like Look, and also records which updates of a run were withdrawn. run is a result of DownloadsOf.
-func (k *Keeper) Review(ctx context.Context, run string) (host.Review, error) {
+func (k *ProofKeeper) Review(ctx context.Context, run string) (host.Review, error) {
 	review, err := k.System.Review(ctx, run)
 	if err != nil {
 		return review, err
@@ -26,10 +26,10 @@ func (k *Keeper) Review(ctx context.Context, run string) (host.Review, error) {
 		}
 		var known []update.Update // a host that cannot ask its repositories believes any host that could
 		if review.Unknown != "" {
-			known, err = Read(k.Records, time.Now(), func(f Facts) ([]update.Update, error) { return f.withdrawnOn(d.Host.Platform) })
+			known, err = ReadProofFacts(k.Records, time.Now(), func(f ProofFacts) ([]update.Update, error) { return f.withdrawnOn(d.Host.Platform) })
 		}
 		for _, up := range d.Runs() {
-			planned := Planned(up, k.Self.ID)
+			planned := PlannedUpdates(up, k.Self.ID)
 			for i, o := range d.Host.Offers {
 				if DownloadsOf(up, k.Self.ID) == run && slices.ContainsFunc(planned, o.Is) {
 					d.Host.Offers[i].Withdrawn = slices.ContainsFunc(o.Binaries, named) || slices.ContainsFunc(known, o.Is)
@@ -41,7 +41,7 @@ func (k *Keeper) Review(ctx context.Context, run string) (host.Review, error) {
 }
 
 // withdrawnOn returns the updates that hosts of a platform have found withdrawn, before or at their turns in the open runs.
-func (f Facts) withdrawnOn(platform update.Platform) (all []update.Update, err error) {
+func (f ProofFacts) withdrawnOn(platform update.Platform) (all []update.Update, err error) {
 	for id := range f.Members {
 		h, err := f.Host(id)
 		if err != nil {
