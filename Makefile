@@ -43,7 +43,7 @@ empty   :=
 space   := $(empty) $(empty)
 tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(FAULT),fault)))
 
-# Each binary carries a version stamp that can be read without running it (internal/member/buildstamp).
+# Each binary carries a version stamp that can be read without running it (model/release).
 # Faulty builds are compiled once, and the linker selects the fault. e2e/lab links a placeholder and overwrites it.
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/testrig/fault.kind=%)'
 

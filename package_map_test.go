@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/upgrader/table/drawn"
+	"github.com/theseusd/theseus/internal/testrig/drawn"
 )
 
 func TestPackageMap(t *testing.T) {

@@ -6,14 +6,9 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/access"
-	"github.com/theseusd/theseus/api/events"
-	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/metrics"
-	"github.com/theseusd/theseus/api/profile"
-	"github.com/theseusd/theseus/api/rebar"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/support"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -85,8 +80,8 @@ type Deps struct {
 	Calls      serviceCalls
 	Guards     guards
 	Process    Process
-	Support    *support.Collector // nil: members' logs and support bundles are not served
-	Self       model.Member       // this member's identity and version
+	Support    *Collector   // nil: members' logs and support bundles are not served
+	Self       model.Member // this member's identity and version
 
 	// Contained is true for a container's first process, which cannot upgrade itself.
 	Contained bool
@@ -97,7 +92,7 @@ type Deps struct {
 // Process gives access to the daemon's process state.
 type Process interface {
 	metrics.Process
-	rebar.RebarProcess
+	RebarProcess
 }
 
 // records reads this member's copy of the replicated records.
@@ -120,9 +115,9 @@ type API struct {
 	consensus consensusRoutes
 	invites   inviteRoutes
 	cas       caRoutes
-	profiles  profile.ProfileRoutes
-	rebar     rebar.RebarRoutes
-	events    events.EventSource
+	profiles  ProfileRoutes
+	rebar     RebarRoutes
+	events    EventSource
 	changed   func() <-chan struct{} // closed when the records change
 	jobs      jobRoutes
 	keys      keyRoutes
@@ -174,11 +169,11 @@ func (a *API) SetReady(d Deps) {
 	a.invites = inviteRoutes{records: d.Store, cluster: d.Cluster, acting: a.access.Acting, refused: a.access.Refused}
 	a.cas = caRoutes{d.Cluster}
 	a.tracked = trackingRoutes{status: d.Status, runs: d.Runs, store: d.Store, standing: d.Cluster}
-	a.profiles = profile.NewProfileRoutes(profile.ProfileConfig{Records: d.Store, Write: a.access.Write, Opened: a.access.Opened, Tracking: d.Status.Profile, TrackingPage: a.tracked.page})
+	a.profiles = NewProfileRoutes(ProfileConfig{Records: d.Store, Write: a.access.Write, Opened: a.access.Opened, Tracking: d.Status.Profile, TrackingPage: a.tracked.page})
 	a.changed = d.Store.Changed
-	a.events = events.EventSource{Records: d.Store, Kinds: a.followed(d), Write: a.access.Write, Opened: a.access.Opened,
+	a.events = EventSource{Records: d.Store, Kinds: a.followed(d), Write: a.access.Write, Opened: a.access.Opened,
 		Committed: func() uint64 { return d.Cluster.State().Committed }, ReadIndex: d.Cluster.ReadIndex}
-	a.rebar = rebar.RebarRoutes{RebarConfig: rebar.RebarConfig{Kinds: []listing.ListKind{kindOfJobs(), profile.Kind(), kindOfUsers()}, Runner: d.Jobs, Process: d.Process}}
+	a.rebar = RebarRoutes{RebarConfig: RebarConfig{Kinds: []rest.ListKind{kindOfJobs(), Kind(), kindOfUsers()}, Runner: d.Jobs, Process: d.Process}}
 	a.jobs = jobRoutes{jobs: d.Jobs, changed: d.Store.Changed}
 	a.keys = keyRoutes{keys: d.Keys, access: a.access, records: d.Store}
 	a.uploads = uploadRoutes{uploads: d.Uploads, staging: d.Control}

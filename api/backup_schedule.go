@@ -7,9 +7,9 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/backup"
 )
 
 // backupScheduleRoutes manages the cluster's backup schedule.
@@ -19,16 +19,16 @@ type backupScheduleRoutes struct {
 }
 
 func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error) {
-	status, err := fsm.Find(a.records, backupschedule.ScheduleStatus, time.Now())
+	status, err := fsm.Find(a.records, backup.ScheduleStatus, time.Now())
 	return http.StatusOK, shownBackupSchedule{status, fsm.BackupScheduleState(status.BackupSchedule).String()}, err
 }
 
 func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, error) {
-	requested := model.BackupSchedule{Keep: backupschedule.DefaultKeep}
+	requested := model.BackupSchedule{Keep: backup.DefaultKeep}
 	if err := rest.ReadStrict(r, &requested); err != nil {
 		return 0, nil, err
 	}
-	schedule, err := backupschedule.NormalizeSchedule(requested)
+	schedule, err := backup.NormalizeSchedule(requested)
 	if err != nil {
 		return 0, nil, model.Problemf(model.Malformed, "%v", err).About("backups", "schedule")
 	}
@@ -41,7 +41,7 @@ func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, er
 func (a *backupScheduleRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
 	err := a.write(r, fsm.OpBackupUnschedule, fsm.BackupUnschedule{})
 	if errors.Is(err, fsm.ErrNotFound) {
-		err = backupschedule.ErrNoSchedule()
+		err = backup.ErrNoSchedule()
 	}
 	return http.StatusOK, rest.Empty{}, err
 }

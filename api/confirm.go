@@ -4,8 +4,8 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

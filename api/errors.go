@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // translated converts the lower layers' sentinel errors to model.Problem. An error that it leaves unchanged
@@ -33,7 +33,7 @@ func translated(err error) error {
 		}
 	}
 	var stopped *store.StoppedError
-	var gap *upload.Gap
+	var gap *stage.Gap
 	switch {
 	case errors.As(err, &stopped):
 		return stoppedProblem(stopped)

@@ -3,9 +3,6 @@ package api
 import (
 	"encoding/json"
 
-	"github.com/theseusd/theseus/api/events"
-	"github.com/theseusd/theseus/api/listing"
-	"github.com/theseusd/theseus/api/profile"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -13,13 +10,13 @@ import (
 
 // followed returns the kinds of object that have events. An event shows an object as its API route does, and needs
 // the same role.
-func (a *API) followed(d Deps) []events.EventKind {
-	return []events.EventKind{
-		{List: profile.Kind(), Path: rest.Root + "/profiles", Needs: viewer, Object: a.profileOf},
-		{List: listing.ListKindOf[followedMember]("members", "ConsensusID"), Path: rest.Root + "/system/consensus/peers", Needs: viewer, Object: func(id string) (any, error) { return memberOf(d.Store, id) }},
+func (a *API) followed(d Deps) []EventKind {
+	return []EventKind{
+		{List: Kind(), Path: rest.Root + "/profiles", Needs: viewer, Object: a.profileOf},
+		{List: rest.ListKindOf[followedMember]("members", "ConsensusID"), Path: rest.Root + "/system/consensus/peers", Needs: viewer, Object: func(id string) (any, error) { return memberOf(d.Store, id) }},
 		{List: kindOfJobs(), Path: rest.Root + "/jobs", Needs: viewer, Object: func(id string) (any, error) { return jobOf(d.Jobs, id) }},
 		{List: kindOfUsers(), Path: rest.Root + "/users", Needs: admin, Object: func(name string) (any, error) { return a.users.account(name) }},
-		{List: listing.ListKindOf[fsm.Line](fsm.KindTranscript, ""), Path: rest.Root + "/system/upgrade/status", Needs: viewer},
+		{List: rest.ListKindOf[fsm.Line](fsm.KindTranscript, ""), Path: rest.Root + "/system/upgrade/status", Needs: viewer},
 	}
 }
 

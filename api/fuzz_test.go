@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 func FuzzContentRange(f *testing.F) {
@@ -24,7 +24,7 @@ func FuzzContentRange(f *testing.F) {
 			return
 		}
 		again := fmt.Sprintf("bytes */%d", total)
-		if part.From != upload.NoBytes {
+		if part.From != stage.NoBytes {
 			if part.From < 0 || part.From >= part.Until || part.Until > total {
 				t.Errorf("%q is %+v of %d", header, part, total)
 			}

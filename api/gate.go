@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )

@@ -23,25 +23,19 @@ import (
 	"github.com/theseusd/theseus/api/metrics"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/cluster"
-	"github.com/theseusd/theseus/cluster/commit"
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/internal/member/graceful"
-	"github.com/theseusd/theseus/internal/member/logtail"
+	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/absence"
+	"github.com/theseusd/theseus/store/logtail"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/notify"
-	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/status"
-	"github.com/theseusd/theseus/upgrader/trust"
-	"github.com/theseusd/theseus/upgrader/upload"
-	"github.com/theseusd/theseus/upgrader/verify"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // Limits of a request body.
@@ -75,7 +69,7 @@ type soloCluster struct {
 func (c *soloCluster) Propose(ctx context.Context, cmd fsm.Command) (fsm.Answer, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if actor, some := commit.ActorOf(ctx); some {
+	if actor, some := cluster.ActorOf(ctx); some {
 		record, err := consensus.Record(c.store)
 		if err != nil {
 			return fsm.Answer{}, err
@@ -150,11 +144,11 @@ func (c *soloCluster) CAs(context.Context) ([]model.CA, error) {
 }
 func (c *soloCluster) RotateCA(context.Context) error { return c.ask("rotate the CA") }
 func (c *soloCluster) RetireCA(context.Context) error { return c.ask("retire the CA") }
-func (c *soloCluster) Enrol(_ context.Context, r join.JoinRequest) (join.JoinAnswer, error) {
+func (c *soloCluster) Enrol(_ context.Context, r pki.JoinRequest) (pki.JoinAnswer, error) {
 	if r.CSR == "" {
-		return join.JoinAnswer{}, model.Problemf(model.Malformed, "join: there is no CSR")
+		return pki.JoinAnswer{}, model.Problemf(model.Malformed, "join: there is no CSR")
 	}
-	return join.JoinAnswer{ClusterID: "c1", Peers: []join.JoinPeer{}}, c.ask("enrol " + r.ID + " with " + r.Token)
+	return pki.JoinAnswer{ClusterID: "c1", Peers: []pki.JoinPeer{}}, c.ask("enrol " + r.ID + " with " + r.Token)
 }
 
 // joiner is the body of a join request whose token is "tk".
@@ -170,13 +164,13 @@ func (leading) Leadership() <-chan struct{} { return nil }
 type script struct {
 	mu       sync.Mutex // guards the fields below
 	profile  *model.Profile
-	came     upload.Outcome
+	came     stage.Outcome
 	unstaged model.Unstaged
-	exec     status.ExecAnswer
+	exec     control.ExecAnswer
 	err      error
 	got      []byte // the last body
 	by       string
-	in       upload.Request                                  // the last upload request
+	in       stage.Request                                   // the last upload request
 	upload   func(ctx context.Context, body io.Reader) error // if set, replaces reading the whole upload
 	asked    int                                             // number of status queries
 	issues   []string
@@ -229,7 +223,7 @@ func (s *script) MayStop(_ context.Context, member string) (model.Absence, error
 	return model.Absence{Member: member, Voters: 3, Left: 2, Quorum: 2, Notes: []string{}}, s.err
 }
 
-func (s *script) Stage(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error) {
+func (s *script) Stage(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error) {
 	if s.upload != nil {
 		return model.BlobInfo{}, 0, s.upload(ctx, in.Body)
 	}
@@ -240,12 +234,12 @@ func (s *script) Stage(ctx context.Context, in upload.Request) (model.BlobInfo, 
 	return model.BlobInfo{Path: "sha256:00", Size: int64(len(raw))}, s.came, errors.Join(err, s.err)
 }
 
-func (s *script) Inline(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error) {
+func (s *script) Inline(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error) {
 	return s.Stage(ctx, in)
 }
 
-func (s *script) Received(_ context.Context, _, digest string) (upload.Received, error) {
-	return upload.Received{Path: "sha256:" + digest, Size: 3, Total: 5}, s.err
+func (s *script) Received(_ context.Context, _, digest string) (stage.Received, error) {
+	return stage.Received{Path: "sha256:" + digest, Size: 3, Total: 5}, s.err
 }
 
 func (s *script) Start(_ context.Context, body []byte, by string) error {
@@ -309,7 +303,7 @@ func (s *script) Features() ([]model.Feature, error) {
 	return []model.Feature{{Name: "pause", Active: true}}, s.err
 }
 
-func (s *script) Exec() (status.ExecAnswer, error) { return s.exec, s.err }
+func (s *script) Exec() (control.ExecAnswer, error) { return s.exec, s.err }
 
 func (s *script) Profile() (model.Profile, error) {
 	s.mu.Lock()
@@ -459,7 +453,7 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 }
 
 func (m *member) deps() Deps {
-	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.NewKeys(trust.TrustConfig{Records: m.cluster.store}), Process: process{},
+	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: stage.NewKeys(stage.TrustConfig{Records: m.cluster.store}), Process: process{},
 		Withholder: m.hosts, Patching: m.hosts, Updates: m.hosts, Steering: m.hosts, Guards: m.hosts, Setup: m.hosts,
 		Services: oneService{}, Clients: oneService{}, Calls: oneService{},
 		Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
@@ -604,9 +598,9 @@ func (m *member) eventually(t testing.TB, what string, is func() bool) {
 var (
 	_ Cluster  = (*cluster.Node)(nil)
 	_ Control  = (*control.Service)(nil)
-	_ Checker  = (*readiness.Checker)(nil)
-	_ Verifier = (*verify.Verifier)(nil)
-	_ Absence  = (*absence.StopJudge)(nil)
-	_ Uploads  = (*upload.Receiver)(nil)
-	_ Status   = (*status.Status)(nil)
+	_ Checker  = (*control.Checker)(nil)
+	_ Verifier = (*control.Verifier)(nil)
+	_ Absence  = (*control.StopJudge)(nil)
+	_ Uploads  = (*stage.Receiver)(nil)
+	_ Status   = (*control.Status)(nil)
 )

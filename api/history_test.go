@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 func TestCancel_RemovesSchedule(t *testing.T) {
@@ -36,7 +36,7 @@ func TestHistory_ListsEndedUpgrades(t *testing.T) {
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	var all []runview.Past
+	var all []view.Past
 	if err := json.Unmarshal(m.want(t, "GET", path, "", 200, "").Body.Bytes(), &all); err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/patch/hostreport"
 )
 
 var reportFormats = map[string]struct {

@@ -1,10 +1,10 @@
 package api
 
 import (
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // This file adds the words for people to the lists of updates, so that the dashboard says the same as the CLI.
@@ -15,7 +15,7 @@ type updateWords struct {
 }
 
 func wordsFor(u model.JudgedUpdate) updateWords {
-	return updateWords{Word: runview.UpdateWord(u), Shown: runview.UpdateReason(u)}
+	return updateWords{Word: view.UpdateWord(u), Shown: view.UpdateReason(u)}
 }
 
 type shownUpdate struct {

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	estateupdate "github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 func TestShown_Words(t *testing.T) {
-	phased := model.JudgedUpdate{State: model.UpdateHeld, Why: estateupdate.Phased}
-	const waits = `"word":"waiting","shown":"` + estateupdate.Phased + `"`
+	phased := model.JudgedUpdate{State: model.UpdateHeld, Why: patch.Phased}
+	const waits = `"word":"waiting","shown":"` + patch.Phased + `"`
 	const reason = `failed on n1: kv has failed; the log of kv.service ends with "panic"`
 	for _, c := range []struct {
 		answer any

@@ -6,10 +6,9 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/access"
-	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/patch/hostreport"
 )
 
 // hosts lists, patches and reboots the members' hosts. Hosts are named by their members' names or IDs.
@@ -56,7 +55,7 @@ type hostRoutes struct {
 func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
-	r.Get(hosts, a.list(viewer, listing.ListKindOf[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
+	r.Get(hosts, a.list(viewer, rest.ListKindOf[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
 	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
 	r.Get(hosts+"/status", a.read(viewer, h.status))
 	r.Get(hosts+"/updates", a.read(viewer, h.pendingUpdates).Asks("package").ThatIsCostly())

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/patch/hostreport"
 )
 
 const hostsPath = "/api/v3/hosts"

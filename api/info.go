@@ -11,10 +11,10 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/backup"
 )
 
 // serviceCalls lists the issues about the services' data that wait for a person.
@@ -89,7 +89,7 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 		if err != nil {
 			return err
 		}
-		issues, err := backupschedule.ScheduleIssues(v)
+		issues, err := backup.ScheduleIssues(v)
 		gaps, gapsErr := gapIssues(v)
 		i.Errors = append(append(i.Errors, issues...), gaps...)
 		return errors.Join(err, gapsErr)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -20,7 +20,7 @@ type Inviter interface {
 	// RevokeJoinToken revokes a token by name.
 	RevokeJoinToken(ctx context.Context, name string) error
 	// Enrol issues a certificate to a joiner with a valid token.
-	Enrol(ctx context.Context, r join.JoinRequest) (join.JoinAnswer, error)
+	Enrol(ctx context.Context, r pki.JoinRequest) (pki.JoinAnswer, error)
 }
 
 // inviteRoutes serves join tokens and enrolment.
@@ -89,7 +89,7 @@ func (a *inviteRoutes) revoke(_ http.Header, r *http.Request) (int, any, error) 
 
 // enroll admits a joiner. The join token in the body authenticates it.
 func (a *inviteRoutes) enroll(_ http.Header, r *http.Request) (int, any, error) {
-	var ask join.JoinRequest
+	var ask pki.JoinRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}

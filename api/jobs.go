@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/theseusd/theseus/api/rebar"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 )
@@ -15,7 +14,7 @@ import (
 type Jobs interface {
 	Jobs() ([]model.Job, error)
 	Job(id string) (model.Job, error)
-	rebar.ActionRunner
+	ActionRunner
 	Cancel(ctx context.Context, id, by string) (model.Job, error)
 	Pause(ctx context.Context, id, by string) (model.Job, error)
 	Resume(ctx context.Context, id, by string) (model.Job, error)

@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
-	"github.com/theseusd/theseus/staging/keylist"
 )
 
 const keysPath = "/api/v3/system/keys"
@@ -28,7 +27,7 @@ func newKey(t *testing.T) staging.Key {
 }
 
 // listBody returns a request body with a key list signed by signers.
-func listBody(t *testing.T, l keylist.KeyList, signers ...staging.Key) string {
+func listBody(t *testing.T, l staging.KeyList, signers ...staging.Key) string {
 	t.Helper()
 	text, err := l.Text()
 	if err != nil {
@@ -45,8 +44,8 @@ func listBody(t *testing.T, l keylist.KeyList, signers ...staging.Key) string {
 	return string(raw)
 }
 
-func trusting(name string, key staging.Key) keylist.KeyList {
-	return keylist.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: name, Key: key.Public()}}}
+func trusting(name string, key staging.Key) staging.KeyList {
+	return staging.KeyList{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: name, Key: key.Public()}}}
 }
 
 // Every request here is made by an admin.
@@ -59,7 +58,7 @@ func TestKeys_AdminCannotSetUnsignedList(t *testing.T) {
 	m := memberTrusting(t, own, "1.0.0")
 	stage := func(key staging.Key, says string) {
 		t.Helper()
-		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", buildstamp.StampText("theseusd", "1.1.0")), 422, "")
+		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", release.StampText("theseusd", "1.1.0")), 422, "")
 		if !strings.Contains(w.Body.String(), says) {
 			t.Errorf("staged: %s, want %s", w.Body, says)
 		}
@@ -81,7 +80,7 @@ func TestKeys_AdminCannotSetUnsignedList(t *testing.T) {
 	if err := json.Unmarshal(m.want(t, "GET", keysPath, "", 200, "").Body.Bytes(), &now); err != nil {
 		t.Fatal(err)
 	}
-	next, err := keylist.KeyListAfter(now.List)
+	next, err := staging.KeyListAfter(now.List)
 	if err != nil {
 		t.Fatal(err)
 	}

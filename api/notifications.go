@@ -12,8 +12,7 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
-	"github.com/theseusd/theseus/upgrader/notify/post"
+	"github.com/theseusd/theseus/upgrader/notify"
 )
 
 // Notifier lists and tests the receivers of notifications.
@@ -74,7 +73,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	err = a.write(r, is, old)
-	return http.StatusOK, receiverResponse{Name: is.Name, Place: post.ReceiverPlace(is), Events: append([]string{}, is.Events...), Secret: made}, err
+	return http.StatusOK, receiverResponse{Name: is.Name, Place: notify.ReceiverPlace(is), Events: append([]string{}, is.Events...), Secret: made}, err
 }
 
 // complete checks a receiver, and gives a webhook without a secret the old one. If there is none, it makes one.
@@ -94,13 +93,13 @@ func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Re
 			return is, "", err
 		}
 	}
-	if is.Secret == "" && post.IsWebhook(is) {
+	if is.Secret == "" && notify.IsWebhook(is) {
 		if is.Secret = old; old == "" {
-			made = post.NewSecret()
+			made = notify.NewSecret()
 			is.Secret = made
 		}
 	}
-	if err := post.CheckReceiver(is); err != nil {
+	if err := notify.CheckReceiver(is); err != nil {
 		return is, "", model.Problemf(model.Refused, "%v", err).About("notifications", is.Name)
 	}
 	return is, made, nil
@@ -116,7 +115,7 @@ func (a *notificationRoutes) write(r *http.Request, is model.Receiver, old strin
 	case errors.Is(err, fsm.ErrExists):
 		err = model.Problemf(model.Conflict, "another request has set the key of receiver %s, or deleted that receiver, at the same time: nothing was changed, try again", is.Name).About("notifications", is.Name)
 	case errors.Is(err, fsm.ErrConflict):
-		err = model.Problemf(model.Conflict, "there are %d receivers, which is the limit: delete one first", outbox.ReceiversMost)
+		err = model.Problemf(model.Conflict, "there are %d receivers, which is the limit: delete one first", fsm.ReceiversMost)
 	}
 	return err
 }

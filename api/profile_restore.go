@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/access"
-	"github.com/theseusd/theseus/api/internal/profilerestore"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -59,7 +58,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 }
 
 // read verifies the stored backup that the request names, or else the one in its body.
-func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s profilerestore.RestoreSelection, err error) {
+func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s RestoreSelection, err error) {
 	name, stored, err := rest.QueryValue(r, "backup")
 	switch {
 	case err != nil:
@@ -72,12 +71,12 @@ func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s profiler
 			return s, err
 		}
 		defer file.Close()
-		return profilerestore.ReadRestore(file, names)
+		return ReadRestore(file, names)
 	}
 	body, err := openUpload(r)
 	if err != nil {
 		return s, err
 	}
-	s, err = profilerestore.ReadRestore(body, names)
+	s, err = ReadRestore(body, names)
 	return s, body.explain(err)
 }

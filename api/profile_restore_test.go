@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -16,7 +16,7 @@ func (m *member) backupAt(t *testing.T, version string) string {
 	t.Helper()
 	var file strings.Builder
 	err := m.cluster.store.View(func(v *fsm.View) error {
-		_, err := v.WriteBackup(&file, model.BackupHeader{Format: backupfile.BackupFormat, Version: version, Level: fsm.Level, Made: "2026-03-02T12:00:00Z"})
+		_, err := v.WriteBackup(&file, model.BackupHeader{Format: export.BackupFormat, Version: version, Level: fsm.Level, Made: "2026-03-02T12:00:00Z"})
 		return err
 	})
 	if err != nil {

@@ -4,15 +4,11 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/access"
-	"github.com/theseusd/theseus/api/events"
-	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/page"
-	"github.com/theseusd/theseus/api/profile"
-	"github.com/theseusd/theseus/api/rebar"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/transcript"
+	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // route registers every route, with its role and allowed inputs.
@@ -60,13 +56,13 @@ func (a *API) waiting(h rest.Handler) rest.Handler {
 }
 
 // list returns an endpoint that lists all objects of a kind, with filtering, sorting and paging.
-func (a *API) list(needed access.Role, k listing.ListKind, h rest.Handler) rest.Endpoint {
+func (a *API) list(needed access.Role, k rest.ListKind, h rest.Handler) rest.Endpoint {
 	return k.Endpoint(a.read(needed, k.Of(h)))
 }
 
-func kindOfUsers() listing.ListKind { return listing.ListKindOf[model.Account]("users", "Name") }
+func kindOfUsers() rest.ListKind { return rest.ListKindOf[model.Account]("users", "Name") }
 
-func kindOfJobs() listing.ListKind { return listing.ListKindOf[model.Job]("jobs", "id") }
+func kindOfJobs() rest.ListKind { return rest.ListKindOf[model.Job]("jobs", "id") }
 
 // alwaysReadable returns a read endpoint that works even if the store has stopped.
 func (a *API) alwaysReadable(needed access.Role, h rest.Handler) rest.Endpoint {
@@ -121,7 +117,7 @@ func (a *API) routeMember() {
 	r.Get("/metrics", a.router.Endpoint(a.scrape, a.gate.whenStarted, a.unlessPublic(viewer)))
 	r.Get(rest.Root+"/info", a.alwaysReadable(viewer, a.member.info))
 	r.Get(rest.Root+"/audit", a.read(viewer, a.past.listActs).Asks("limit", "before", "class"))
-	r.Get(rest.Root+"/features", a.list(viewer, listing.ListKindOf[model.Feature]("features", "name"), a.inspected.features))
+	r.Get(rest.Root+"/features", a.list(viewer, rest.ListKindOf[model.Feature]("features", "name"), a.inspected.features))
 	r.Post(rest.Root+"/system/restart", a.write(operator, a.restart.start).WithBody())
 	r.Get(rest.Root+"/backups", a.read(viewer, a.backups.list).ThatIsCostly())
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
@@ -148,24 +144,24 @@ func (a *API) routeUsers() {
 	r.Get(users+"/{name}", a.read(viewer, a.waiting(u.get)))
 	r.Put(users+"/{name}/password", a.write(viewer, u.changePassword).WithBody())
 	r.Handle(http.MethodGet, users+"/{name}/token", a.write(viewer, a.member.newToken).Asks("ttl", "role").ThatIsCostly())
-	r.Get(users+"/{name}/tokens", a.list(viewer, listing.ListKindOf[model.TokenInfo]("tokens", "ID"), u.listTokens))
+	r.Get(users+"/{name}/tokens", a.list(viewer, rest.ListKindOf[model.TokenInfo]("tokens", "ID"), u.listTokens))
 	r.Delete(users+"/{name}/tokens/{id}", a.write(viewer, u.revokeToken))
 }
 
 func (a *API) routeProfiles() {
 	const profiles = rest.Root + "/profiles"
 	r, p := a.router, &a.profiles
-	r.Get(profiles, profile.Kind().Endpoint(a.read(viewer, p.List).Asks("after")))
+	r.Get(profiles, Kind().Endpoint(a.read(viewer, p.List).Asks("after")))
 	r.Post(profiles, a.write(operator, p.Create).WithBody())
 	r.Patch(profiles, a.write(operator, p.ChangeParams).WithBody())
-	r.Get(profiles+"/{name}", a.read(viewer, a.waiting(listing.Slim(a.ofNamedRun((*profile.ProfileRoutes).Get)))).Asks("slim", "params"))
+	r.Get(profiles+"/{name}", a.read(viewer, a.waiting(rest.Slim(a.ofNamedRun((*ProfileRoutes).Get)))).Asks("slim", "params"))
 	r.Put(profiles+"/{name}", a.write(operator, p.Put).WithBody())
 	r.Patch(profiles+"/{name}", a.patch(operator, p.Patch))
 	r.Delete(profiles+"/{name}", a.write(operator, p.Delete))
-	r.Get(profiles+"/{name}/params", a.read(viewer, a.ofNamedRun((*profile.ProfileRoutes).Params)))
+	r.Get(profiles+"/{name}/params", a.read(viewer, a.ofNamedRun((*ProfileRoutes).Params)))
 	r.Post(profiles+"/{name}/params", a.write(operator, p.ReplaceParams).WithBody())
 	r.Patch(profiles+"/{name}/params", a.patch(operator, p.PatchParams))
-	r.Get(profiles+"/{name}/params/*", a.read(viewer, a.ofNamedRun((*profile.ProfileRoutes).Param)))
+	r.Get(profiles+"/{name}/params/*", a.read(viewer, a.ofNamedRun((*ProfileRoutes).Param)))
 	r.Post(profiles+"/{name}/params/*", a.write(operator, p.SetParam).WithBody())
 	r.Delete(profiles+"/{name}/params/*", a.write(operator, a.gate.reread(p.RemoveParam)))
 }
@@ -176,7 +172,7 @@ func (a *API) routeRebar() {
 	r.Get(rest.Root+"/objects", a.read(viewer, b.Objects))
 	r.Get(rest.Root+"/indexes", a.read(viewer, b.Indexes))
 	r.Get(rest.Root+"/indexes/{type}", a.read(viewer, b.Index))
-	r.Get(rest.Root+"/{type}", a.read(viewer, rebar.AbsentType).AsksFields(rest.Fields{Other: func([]string) bool { return true }}))
+	r.Get(rest.Root+"/{type}", a.read(viewer, AbsentType).AsksFields(rest.Fields{Other: func([]string) bool { return true }}))
 	r.Get(rest.Root+"/meta/profiles/{name}", a.read(viewer, a.profiles.Meta))
 	r.Patch(rest.Root+"/meta/profiles/{name}", a.patch(operator, a.profiles.PatchMeta))
 	r.Get(rest.Root+"/profiles/{name}/actions", a.read(viewer, a.profiles.Actions))
@@ -213,7 +209,7 @@ func (a *API) routeEvents() {
 	follow := func(h rest.Handler) rest.Endpoint {
 		return a.router.Endpoint(a.gate.unlessStopped(h), access.ByQuery, a.gate.whenStarted, a.withLogin(viewer)).ThatIsCostly()
 	}
-	a.router.Handle(http.MethodGet, rest.Root+"/events", follow(a.events.Stream).Asks(events.StreamParams()...))
+	a.router.Handle(http.MethodGet, rest.Root+"/events", follow(a.events.Stream).Asks(StreamParams()...))
 	a.router.Post(rest.Root+"/events", a.write(operator, a.events.Post).WithBody())
 	a.router.Handle(http.MethodGet, rest.Root+"/ws", follow(a.events.Socket))
 }
@@ -227,11 +223,11 @@ func (a *API) routeKeys() {
 func (a *API) routeNotifications() {
 	const notifications = rest.Root + "/notifications"
 	r, n := a.router, &a.notified
-	r.Get(notifications, a.list(viewer, listing.ListKindOf[model.ReceiverStatus]("notifications", "name"), n.list))
+	r.Get(notifications, a.list(viewer, rest.ListKindOf[model.ReceiverStatus]("notifications", "name"), n.list))
 	r.Put(notifications+"/{name}", a.write(admin, n.put).WithBody())
 	r.Delete(notifications+"/{name}", a.write(admin, n.delete))
 	r.Post(notifications+"/{name}/test", a.write(admin, n.test))
-	r.Get(rest.Root+"/troubles", a.list(viewer, listing.ListKindOf[model.Trouble]("troubles", "id"), n.troubles))
+	r.Get(rest.Root+"/troubles", a.list(viewer, rest.ListKindOf[model.Trouble]("troubles", "id"), n.troubles))
 }
 
 func (a *API) routeUpgrade() {
@@ -259,9 +255,9 @@ func (a *API) routeUpgrade() {
 
 	r.Get(upgrade+"/status", a.alwaysReadable(viewer, a.tracked.get))
 	r.Get(upgrade+"/progress", a.read(viewer, a.tracked.getProgress))
-	lines := listing.ListKindOf[transcript.Line]("transcript", "")
+	lines := rest.ListKindOf[report.Line]("transcript", "")
 	r.Get(upgrade+"/transcript", a.list(viewer, lines, a.past.currentLines))
-	r.Get(upgrade+"/history", a.list(viewer, listing.ListKindOf[runview.Past]("history", "id"), a.past.list))
+	r.Get(upgrade+"/history", a.list(viewer, rest.ListKindOf[view.Past]("history", "id"), a.past.list))
 	r.Get(upgrade+"/history/{id}", a.read(viewer, a.past.get))
 	r.Get(upgrade+"/history/{id}/transcript", a.list(viewer, lines, a.past.lines))
 	r.Get(upgrade+"/history/{id}/receipt", a.read(viewer, a.past.receipt))
@@ -271,7 +267,7 @@ func (a *API) routeUpgrade() {
 func (a *API) routeConsensus() {
 	const consensus = rest.Root + "/system/consensus"
 	r, c := a.router, &a.consensus
-	peers := listing.ListKindOf[model.Peer]("peers", "ConsensusID")
+	peers := rest.ListKindOf[model.Peer]("peers", "ConsensusID")
 	r.Get(consensus+"/peers", peers.Endpoint(a.alwaysReadable(viewer, peers.Of(c.peers))))
 	r.Get(consensus+"/leader", a.read(viewer, c.getLeader))
 	r.Get(consensus+"/active", a.read(viewer, c.getLeader))
@@ -280,11 +276,11 @@ func (a *API) routeConsensus() {
 	r.Get(consensus+"/fullstate", a.read(viewer, c.fullState))
 	r.Get(consensus+"/introduction", a.read(viewer, c.introduction))
 	r.Post(consensus+"/failOverSafe", a.write(viewer, c.failOverSafe).Asks("waitFor"))
-	r.Get(consensus+"/safe-to-stop/{name}", a.read(viewer, c.safeToStop).ThatIsCostly())                                 // queries every voter
-	r.Get(consensus+"/ca", a.list(viewer, listing.ListKindOf[model.CA]("ca", "fingerprint"), a.cas.list).ThatIsCostly()) // queries every member
+	r.Get(consensus+"/safe-to-stop/{name}", a.read(viewer, c.safeToStop).ThatIsCostly())                              // queries every voter
+	r.Get(consensus+"/ca", a.list(viewer, rest.ListKindOf[model.CA]("ca", "fingerprint"), a.cas.list).ThatIsCostly()) // queries every member
 	r.Post(consensus+"/ca/rotate", a.write(admin, a.cas.rotate))
 	r.Post(consensus+"/ca/retire", a.write(admin, a.cas.retire))
-	r.Get(consensus+"/tokens", a.list(admin, listing.ListKindOf[shownToken]("tokens", "Name"), a.invites.list))
+	r.Get(consensus+"/tokens", a.list(admin, rest.ListKindOf[shownToken]("tokens", "Name"), a.invites.list))
 	r.Post(consensus+"/tokens", a.write(admin, a.invites.create).WithBody())
 	r.Delete(consensus+"/tokens/{name}", a.write(admin, a.invites.revoke))
 	r.Post(consensus+"/enroll", a.open(a.gate.whenStarted(a.gate.unlessStopped(a.invites.enroll))).WithBody())

@@ -17,8 +17,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store/fsm"
@@ -76,7 +76,7 @@ func (m *member) report(t *testing.T, version string) {
 func packageOf(t *testing.T, version, rules string) string {
 	t.Helper()
 	bin := t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.StampText("theseusd", version)), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(release.StampText("theseusd", version)), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	var archive bytes.Buffer
@@ -164,9 +164,9 @@ func TestStage_ChecksVersionOfBinaries(t *testing.T) {
 	}
 	m := memberTrusting(t, trust, "1.0.0")
 	for program, says := range map[string]string{
-		buildstamp.StampText("theseusd", "1.1.0"): errPassedRules.Error(),
-		buildstamp.StampText("theseusd", "1.0.1"): "bin/linux/amd64/theseusd: it is version 1.0.1, and the package states 1.1.0",
-		"\x7fELF\x02\x01\x01" + strings.Repeat("\x00", 9) + "\x02\x00\xb7\x00" + buildstamp.StampText("theseusd", "1.1.0"): "bin/linux/amd64/theseusd: it is built for linux/arm64, but the package lists it for linux/amd64",
+		release.StampText("theseusd", "1.1.0"): errPassedRules.Error(),
+		release.StampText("theseusd", "1.0.1"): "bin/linux/amd64/theseusd: it is version 1.0.1, and the package states 1.1.0",
+		"\x7fELF\x02\x01\x01" + strings.Repeat("\x00", 9) + "\x02\x00\xb7\x00" + release.StampText("theseusd", "1.1.0"): "bin/linux/amd64/theseusd: it is built for linux/arm64, but the package lists it for linux/amd64",
 		"a daemon that does not say": "bin/linux/amd64/theseusd: it does not state its version",
 	} {
 		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", program), 422, "")

@@ -4,10 +4,9 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -31,7 +30,7 @@ type runRoutes struct {
 	page    runPage
 }
 
-func kindOfRuns() listing.ListKind { return listing.ListKindOf[model.Run]("runs", "ID") }
+func kindOfRuns() rest.ListKind { return rest.ListKindOf[model.Run]("runs", "ID") }
 
 func (a *API) routeRuns() {
 	const runs = rest.Root + "/runs"

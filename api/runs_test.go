@@ -5,14 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/readiness"
-	"github.com/theseusd/theseus/upgrader/start"
-	"github.com/theseusd/theseus/upgrader/status"
 )
 
 // quiet is a cluster whose members agree, and pass every check that the records allow.
@@ -21,8 +18,8 @@ type quiet struct{ ledger.Proposer }
 func (quiet) Differ() map[string]string { return nil }
 func (quiet) Voters() []string          { return []string{"m1"} }
 
-func (quiet) Obstacles(_ context.Context, p ledger.Picture, o start.StartRequest, _ readiness.Extent) (model.Options, []model.Finding, error) {
-	options, found := start.CheckAgainstRecords(p, nil, o)
+func (quiet) Obstacles(_ context.Context, p ledger.Picture, o control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
+	options, found := control.CheckAgainstRecords(p, nil, o)
 	return options, found, nil
 }
 
@@ -31,7 +28,7 @@ func memberWithRuns(t *testing.T) *member {
 	m := newMemberFor(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level}, "admin")
 	c := control.New(control.Config{Records: m.cluster.store, Cluster: quiet{m.cluster}, Checker: quiet{},
 		Deleted: func(context.Context) error { return nil }})
-	reader := status.NewStatus(status.StatusConfig{Records: m.cluster.store, Cluster: m.cluster, Comparer: quiet{}, Actions: c.Actions})
+	reader := control.NewStatus(control.StatusConfig{Records: m.cluster.store, Cluster: m.cluster, Comparer: quiet{}, Actions: c.Actions})
 	d := m.deps()
 	d.Status, d.Runs = reader, reader
 	d.Control, d.RunControl = c, c

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 )
@@ -33,7 +32,7 @@ type serviceRoutes struct {
 func (a *API) routeServices() {
 	const services = rest.Root + "/services"
 	r, s := a.router, &a.services
-	r.Get(services, a.list(viewer, listing.ListKindOf[model.Service]("services", "Name"), s.list).ThatIsCostly()) // queries every host
+	r.Get(services, a.list(viewer, rest.ListKindOf[model.Service]("services", "Name"), s.list).ThatIsCostly()) // queries every host
 	r.Get(services+"/{name}", a.read(viewer, s.get).ThatIsCostly())
 	r.Post(services+"/{name}/restart", a.write(operator, s.restart).WithOptions())
 }

@@ -9,13 +9,12 @@ import (
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/metrics"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/estate/estatefile"
-	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
-	"github.com/theseusd/theseus/upgrader/notify/post"
+	"github.com/theseusd/theseus/upgrader/backup"
+	"github.com/theseusd/theseus/upgrader/notify"
+	"github.com/theseusd/theseus/upgrader/patch/estatefile"
 )
 
 // hostSetup exports and plans the sections of the estate file other than backups and receivers.
@@ -156,8 +155,8 @@ func (a *setupRoutes) planBackups(r *http.Request, plan *estatefile.Plan, want *
 		Have:  list(stored.Schedule),
 		Limit: 1,
 		Check: func(old *model.BackupSchedule, s model.BackupSchedule) (model.BackupSchedule, error) {
-			s.Keep = cmp.Or(s.Keep, backupschedule.DefaultKeep)
-			s, err := backupschedule.NormalizeSchedule(s)
+			s.Keep = cmp.Or(s.Keep, backup.DefaultKeep)
+			s, err := backup.NormalizeSchedule(s)
 			if err != nil {
 				return s, model.Problemf(model.Malformed, "%v", err)
 			}
@@ -198,7 +197,7 @@ func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want
 	}
 	return estatefile.Receivers.Plan(plan, want, estatefile.Records[model.SetupReceiver]{
 		Have:  have,
-		Limit: outbox.ReceiversMost,
+		Limit: fsm.ReceiversMost,
 		Check: func(old *model.SetupReceiver, s model.SetupReceiver) (model.SetupReceiver, error) {
 			if old != nil {
 				s.URL = cmp.Or(s.URL, old.URL)
@@ -209,7 +208,7 @@ func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want
 			is, made, err := a.receivers.complete(receiver(s), keys[s.Name])
 			if made != "" {
 				plan.Warn(model.SectionReceivers, s.Name, "it gets a new key, which is not shown: give a secret-file if "+
-					post.ReceiverPlace(is)+" verifies signatures")
+					notify.ReceiverPlace(is)+" verifies signatures")
 			}
 			s.Secret = is.Secret
 			return s, err

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/estate/estatefile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/patch/estatefile"
 )
 
 const estatePath = "/api/v3/estate"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
 )

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/support"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -58,7 +57,7 @@ func (a *supportRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, log, err
 }
 
-func logQuery(r *http.Request) (q support.LogQuery, err error) {
+func logQuery(r *http.Request) (q LogQuery, err error) {
 	for _, name := range []string{"since", "after"} {
 		text, came, err := rest.QueryValue(r, name)
 		if err != nil {
@@ -117,28 +116,28 @@ type bundledAudit struct {
 }
 
 // parts lists the cluster-wide state that a bundle may contain. Add nothing that holds profiles or secrets.
-func (a *supportRoutes) parts(unrecorded error) []support.BundlePart {
+func (a *supportRoutes) parts(unrecorded error) []BundlePart {
 	d := a.deps
-	return []support.BundlePart{
-		support.JSONPart("info", "cluster version, leader and issues", local(a.info)),
-		support.JSONPart("peers", "members with their roles and versions", d.Cluster.Peers),
-		support.JSONPart("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
-		support.JSONPart("runs", "status and transcript of each open run", local(a.openRuns)),
-		support.JSONPart("history", "past upgrades", viewed(d.Store, report.History)),
-		support.JSONPart("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
-		support.JSONPart("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
-		support.JSONPart("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
-		support.JSONPart("services", "services with version, health and drift on each host", d.Services.List),
-		support.JSONPart("hosts", "hosts with their updates, needs and maintenance", a.hosts),
-		support.JSONPart("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
-		support.JSONPart("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
-		support.JSONPart("features", "features, with the reason for each that is off", local(d.Status.Features)),
-		support.JSONPart("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
-		support.JSONPart("backups", "names and locations of backups", d.Backups.List),
-		support.JSONPart("backup-schedule", "the backup schedule and its results", viewed(d.Store, (*fsm.View).ScheduledBackups)),
-		support.JSONPart("troubles", "open troubles outside of upgrades", viewed(d.Store, (*fsm.View).Troubles)),
-		support.JSONPart("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
-		support.JSONPart("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
+	return []BundlePart{
+		JSONPart("info", "cluster version, leader and issues", local(a.info)),
+		JSONPart("peers", "members with their roles and versions", d.Cluster.Peers),
+		JSONPart("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
+		JSONPart("runs", "status and transcript of each open run", local(a.openRuns)),
+		JSONPart("history", "past upgrades", viewed(d.Store, report.History)),
+		JSONPart("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
+		JSONPart("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
+		JSONPart("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
+		JSONPart("services", "services with version, health and drift on each host", d.Services.List),
+		JSONPart("hosts", "hosts with their updates, needs and maintenance", a.hosts),
+		JSONPart("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
+		JSONPart("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
+		JSONPart("features", "features, with the reason for each that is off", local(d.Status.Features)),
+		JSONPart("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
+		JSONPart("backups", "names and locations of backups", d.Backups.List),
+		JSONPart("backup-schedule", "the backup schedule and its results", viewed(d.Store, (*fsm.View).ScheduledBackups)),
+		JSONPart("troubles", "open troubles outside of upgrades", viewed(d.Store, (*fsm.View).Troubles)),
+		JSONPart("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
+		JSONPart("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
 			if unrecorded != nil {
 				b.Unrecorded = unrecorded.Error()
 			}

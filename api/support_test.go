@@ -10,10 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/logtail"
-	"github.com/theseusd/theseus/internal/member/support"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/logtail"
 )
 
 // loopback answers a member's calls to itself.
@@ -33,13 +32,13 @@ func (l loopback) Call(ctx context.Context, _, path string, in, out any) error {
 	return json.Unmarshal(raw, out)
 }
 
-func (m *member) collector() *support.Collector {
+func (m *member) collector() *Collector {
 	tail := logtail.New(slog.NewTextHandler(io.Discard, nil))
 	slog.New(tail).Info("first")
 	slog.New(tail).Warn("second", "error", "login failed with hunter2-known")
 	slog.New(tail).Info("third")
-	return support.NewCollector(support.SupportConfig{Self: model.Member{ID: "m1", Name: "n1"}, Cluster: loopback{}, Records: m.cluster.store, Tail: tail,
-		Report: func() support.MemberReport { return support.MemberReport{} }, Secrets: func() []string { return []string{"hunter2-known"} }})
+	return NewCollector(SupportConfig{Self: model.Member{ID: "m1", Name: "n1"}, Cluster: loopback{}, Records: m.cluster.store, Tail: tail,
+		Report: func() MemberReport { return MemberReport{} }, Secrets: func() []string { return []string{"hunter2-known"} }})
 }
 
 func TestMemberLog_Query(t *testing.T) {
@@ -96,7 +95,7 @@ func TestSupportBundle_Hosts(t *testing.T) {
 			break
 		}
 		text, _ := io.ReadAll(archive) // a short read fails the comparison
-		files[strings.TrimPrefix(file.Name, support.BundleFolder)] = string(text)
+		files[strings.TrimPrefix(file.Name, BundleFolder)] = string(text)
 	}
 	for file, want := range map[string]string{"hosts.json": `"libssl3"`, "patch-schedule.json": "Sun 02:00-05:00"} {
 		if !strings.Contains(files[file], want) {

@@ -11,19 +11,19 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/status"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 func TestStage_Returns201IfNewAnd200IfAlreadyStaged(t *testing.T) {
 	m := readyMember(t)
 	const stagePath = "/api/v3/system/upgrade/stage"
-	m.upgrader.came = upload.NewlyStaged
+	m.upgrader.came = stage.NewlyStaged
 	m.want(t, "POST", stagePath, "bytes", 201, `{"Path":"sha256:00","Size":5}`)
 	if string(m.upgrader.got) != "bytes" || m.upgrader.by != "admin" {
 		t.Errorf("got %q by %q", m.upgrader.got, m.upgrader.by)
 	}
-	m.upgrader.came = upload.AlreadyStaged
+	m.upgrader.came = stage.AlreadyStaged
 	m.want(t, "POST", stagePath, "bytes", 200, "")
 	m.upgrader.err = &model.Problem{Kind: model.Refused, Messages: []string{"n2: too small", "n3: no binary"}}
 	m.want(t, "POST", stagePath, "bytes", 422, `{"Model":"system","Key":"upgrade/stage","Type":"ValidationError","Messages":["n2: too small","n3: no binary"],"Code":422}`)
@@ -55,7 +55,7 @@ func TestExec_ReturnsMemberState(t *testing.T) {
 	if w.Code != 204 || w.Body.Len() > 0 || w.Header().Get("Content-Type") != "application/json" {
 		t.Errorf("already there: %d %q", w.Code, w.Body)
 	}
-	m.upgrader.exec = status.ItsTurn
+	m.upgrader.exec = control.ItsTurn
 	m.want(t, "POST", exec, "", 202, `{}`)
 	m.upgrader.err = model.Problemf(model.Conflict, "it is the turn of n2")
 	m.want(t, "POST", exec, "", 409, "")

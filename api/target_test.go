@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/model/target"
 )
 
 func TestUpgradeHeader_Malformed(t *testing.T) {

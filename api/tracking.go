@@ -6,13 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/theseusd/theseus/api/profile"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/status"
 )
 
 // Status answers queries about the cluster and its upgrade.
@@ -28,7 +27,7 @@ type Status interface {
 	// Plan returns the upgrades that lead to a version; "" means the staged one.
 	Plan(to string, known []string) (model.Plan, error)
 	// Exec returns the state of this member's own swap.
-	Exec() (status.ExecAnswer, error)
+	Exec() (control.ExecAnswer, error)
 }
 
 // trackingRoutes serves the upgrade's status.
@@ -101,7 +100,7 @@ func (a *trackingRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // ofNamedRun calls a route of the profiles so that the tracking profile shows the run that the request names.
-func (a *API) ofNamedRun(route func(*profile.ProfileRoutes, http.Header, *http.Request) (int, any, error)) rest.Handler {
+func (a *API) ofNamedRun(route func(*ProfileRoutes, http.Header, *http.Request) (int, any, error)) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		name, err := namedRun(r)
 		if err != nil {

@@ -5,9 +5,9 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/status"
+	"github.com/theseusd/theseus/model/target"
+	"github.com/theseusd/theseus/upgrader/control"
 )
 
 // Rollout starts, cancels and completes the staged upgrade.
@@ -28,7 +28,7 @@ type Steering interface {
 type rolloutRoutes struct {
 	rollout  Rollout
 	steering Steering
-	swap     func() (status.ExecAnswer, error) // the state of this member's own swap
+	swap     func() (control.ExecAnswer, error) // the state of this member's own swap
 	page     runPage
 }
 
@@ -48,7 +48,7 @@ func (a *rolloutRoutes) run(_ http.Header, r *http.Request) (int, any, error) {
 // exec is Digital Rebar's request for one member to upgrade itself.
 func (a *rolloutRoutes) exec(http.Header, *http.Request) (int, any, error) {
 	answer, err := a.swap()
-	if answer == status.AlreadyThere {
+	if answer == control.AlreadyThere {
 		return http.StatusNoContent, nil, err
 	}
 	return http.StatusAccepted, rest.Empty{}, err

@@ -10,19 +10,19 @@ import (
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // Uploads receives packages, whole or in parts.
 type Uploads interface {
-	Stage(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error)
-	Received(ctx context.Context, by, digest string) (upload.Received, error)
+	Stage(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error)
+	Received(ctx context.Context, by, digest string) (stage.Received, error)
 }
 
 // Staging has the operations on a package other than the plain upload.
 type Staging interface {
 	// Inline stages a package and starts the upgrade.
-	Inline(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error)
+	Inline(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error)
 	Unstage(ctx context.Context, by string) (model.Unstaged, error)
 }
 
@@ -42,7 +42,7 @@ func (a *uploadRoutes) stage(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // receiveArchive passes the file in r to stage.
-func receiveArchive(r *http.Request, up upload.Request, stage func(context.Context, upload.Request) (model.BlobInfo, upload.Outcome, error)) (int, any, error) {
+func receiveArchive(r *http.Request, up stage.Request, stage func(context.Context, stage.Request) (model.BlobInfo, stage.Outcome, error)) (int, any, error) {
 	body, err := openUpload(r)
 	if err != nil {
 		return 0, nil, err
@@ -54,11 +54,11 @@ func receiveArchive(r *http.Request, up upload.Request, stage func(context.Conte
 	return stagedStatus(came), blob, body.explain(err)
 }
 
-func stagedStatus(came upload.Outcome) int {
+func stagedStatus(came stage.Outcome) int {
 	switch came {
-	case upload.NewlyStaged:
+	case stage.NewlyStaged:
 		return http.StatusCreated
-	case upload.PartTaken:
+	case stage.PartTaken:
 		return http.StatusAccepted
 	}
 	return http.StatusOK
@@ -89,12 +89,12 @@ func (a *uploadRoutes) unstage(_ http.Header, r *http.Request) (int, any, error)
 // inline is Digital Rebar's one-step upgrade. The response is sent before any restart, because a
 // swap waits for open requests.
 func (a *uploadRoutes) inline(_ http.Header, r *http.Request) (int, any, error) {
-	return receiveArchive(r, upload.Request{By: rest.User(r), Total: max(0, r.ContentLength)}, a.staging.Inline)
+	return receiveArchive(r, stage.Request{By: rest.User(r), Total: max(0, r.ContentLength)}, a.staging.Inline)
 }
 
 // readUpload parses the query and headers that describe an upload.
-func readUpload(r *http.Request) (up upload.Request, err error) {
-	up = upload.Request{By: rest.User(r), Total: max(0, r.ContentLength), Exclude: rest.QueryList(r, "exclude")}
+func readUpload(r *http.Request) (up stage.Request, err error) {
+	up = stage.Request{By: rest.User(r), Total: max(0, r.ContentLength), Exclude: rest.QueryList(r, "exclude")}
 	if up.Digest, err = requestedDigest(r); err != nil {
 		return up, err
 	}
@@ -109,7 +109,7 @@ func readUpload(r *http.Request) (up upload.Request, err error) {
 		return up, model.Problemf(model.Malformed, "Content-Range: a partial upload is identified by its digest: add the query ?sha256=<hex of the whole archive>")
 	}
 	up.Part, up.Total, err = parseRange(value)
-	if err == nil && up.Part.From != upload.NoBytes && r.ContentLength >= 0 && r.ContentLength != up.Part.Until-up.Part.From {
+	if err == nil && up.Part.From != stage.NoBytes && r.ContentLength >= 0 && r.ContentLength != up.Part.Until-up.Part.From {
 		err = model.Problemf(model.Malformed, "Content-Range: %s is %d bytes, but the body has %d", value, up.Part.Until-up.Part.From, r.ContentLength)
 	}
 	return up, err
@@ -130,8 +130,8 @@ func requestedDigest(r *http.Request) (string, error) {
 
 // parseRange parses "bytes A-B/TOTAL", with both ends included (RFC 9110, 14.4), or "bytes */TOTAL"
 // for an empty body.
-func parseRange(value string) (*upload.Part, int64, error) {
-	bad := func(why string) (*upload.Part, int64, error) {
+func parseRange(value string) (*stage.Part, int64, error) {
+	bad := func(why string) (*stage.Part, int64, error) {
 		return nil, 0, model.Problemf(model.Malformed, "Content-Range: %q %s: expected bytes FIRST-LAST/TOTAL", value, why)
 	}
 	rest, isBytes := strings.CutPrefix(value, "bytes ")
@@ -141,7 +141,7 @@ func parseRange(value string) (*upload.Part, int64, error) {
 		return bad("cannot be read")
 	}
 	if span == "*" {
-		return &upload.Part{From: upload.NoBytes}, int64(total), nil
+		return &stage.Part{From: stage.NoBytes}, int64(total), nil
 	}
 	first, last, _ := strings.Cut(span, "-")
 	from, err1 := strconv.ParseUint(first, 10, 62)
@@ -154,11 +154,11 @@ func parseRange(value string) (*upload.Part, int64, error) {
 	case to >= total:
 		return bad("ends after the end of the package")
 	}
-	return &upload.Part{From: int64(from), Until: int64(to) + 1}, int64(total), nil
+	return &stage.Part{From: int64(from), Until: int64(to) + 1}, int64(total), nil
 }
 
 // gapRefused is the response to a part that does not start where the received bytes end.
-func gapRefused(gap *upload.Gap) error {
+func gapRefused(gap *stage.Gap) error {
 	refused := &rest.Refusal{Status: http.StatusRequestedRangeNotSatisfiable, Message: gap.Error()}
 	if gap.Size > 0 {
 		refused.Header = map[string]string{"Range": fmt.Sprintf("bytes=0-%d", gap.Size-1)}

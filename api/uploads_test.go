@@ -13,7 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 const stagePath = "/api/v3/system/upgrade/stage"
@@ -24,16 +24,16 @@ func TestUpload_ContentRange(t *testing.T) {
 	m := readyMember(t)
 	for _, c := range []struct {
 		query, span string
-		want        upload.Request
+		want        stage.Request
 	}{
-		{"", "", upload.Request{Total: 5}},
-		{"?sha256=" + someDigest, "", upload.Request{Digest: someDigest, Total: 5}},
-		{"?sha256=sha256:" + strings.ToUpper(someDigest), "bytes 10-14/20", upload.Request{Digest: someDigest, Total: 20, Part: &upload.Part{From: 10, Until: 15}}},
-		{"?sha256=" + someDigest, "bytes 0-4/5", upload.Request{Digest: someDigest, Total: 5, Part: &upload.Part{From: 0, Until: 5}}},
-		{"?sha256=" + someDigest, "bytes */20", upload.Request{Digest: someDigest, Total: 20, Part: &upload.Part{From: upload.NoBytes}}},
-		{"?exclude=n3,%20n4&exclude=n5&exclude=", "", upload.Request{Total: 5, Exclude: []string{"n3", "n4", "n5"}}},
+		{"", "", stage.Request{Total: 5}},
+		{"?sha256=" + someDigest, "", stage.Request{Digest: someDigest, Total: 5}},
+		{"?sha256=sha256:" + strings.ToUpper(someDigest), "bytes 10-14/20", stage.Request{Digest: someDigest, Total: 20, Part: &stage.Part{From: 10, Until: 15}}},
+		{"?sha256=" + someDigest, "bytes 0-4/5", stage.Request{Digest: someDigest, Total: 5, Part: &stage.Part{From: 0, Until: 5}}},
+		{"?sha256=" + someDigest, "bytes */20", stage.Request{Digest: someDigest, Total: 20, Part: &stage.Part{From: stage.NoBytes}}},
+		{"?exclude=n3,%20n4&exclude=n5&exclude=", "", stage.Request{Total: 5, Exclude: []string{"n3", "n4", "n5"}}},
 	} {
-		m.upgrader.came = upload.PartTaken
+		m.upgrader.came = stage.PartTaken
 		w := m.do("POST", stagePath+c.query, "bytes", "Content-Range", c.span)
 		if w.Code != http.StatusAccepted {
 			t.Errorf("%s, %q: %d %s", c.query, c.span, w.Code, w.Body)
@@ -73,16 +73,16 @@ func TestUpload_MalformedRange(t *testing.T) {
 
 func TestUpload_GapReportsOffset(t *testing.T) {
 	m := readyMember(t)
-	m.upgrader.err = errors.Join(&upload.Gap{From: 9, Size: 7})
+	m.upgrader.err = errors.Join(&stage.Gap{From: 9, Size: 7})
 	w := m.want(t, "POST", stagePath+"?sha256="+someDigest, "bytes", http.StatusRequestedRangeNotSatisfiable, "")
 	if w.Header().Get("Range") != "bytes=0-6" || !strings.Contains(w.Body.String(), "continue from byte 7") {
 		t.Errorf("Range %q, %s", w.Header().Get("Range"), w.Body)
 	}
-	m.upgrader.err = &upload.Gap{From: upload.NoBytes, Size: 7}
+	m.upgrader.err = &stage.Gap{From: stage.NoBytes, Size: 7}
 	if w := m.do("POST", stagePath+"?sha256="+someDigest, ""); !strings.Contains(w.Body.String(), "the request is empty, which marks the end of the upload, but only 7 bytes were received") {
 		t.Errorf("%s", w.Body)
 	}
-	m.upgrader.err = &upload.Gap{From: 9}
+	m.upgrader.err = &stage.Gap{From: 9}
 	if w := m.do("POST", stagePath+"?sha256="+someDigest, "bytes"); w.Header().Get("Range") != "" {
 		t.Errorf("Range is %q although no bytes were received", w.Header().Get("Range"))
 	}
@@ -98,7 +98,7 @@ func TestUpload_ProgressByDigest(t *testing.T) {
 
 func TestInlineUpload_RespondsLikeStage(t *testing.T) {
 	m := readyMember(t)
-	m.upgrader.came = upload.NewlyStaged
+	m.upgrader.came = stage.NewlyStaged
 	m.want(t, "POST", "/api/v3/system/upgrade", "bytes", 201, `{"Path":"sha256:00","Size":5}`)
 	if total := m.upgrader.in.Total; total != 5 {
 		t.Errorf("the announced size is passed on as %d", total)

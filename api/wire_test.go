@@ -13,7 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // exchange is a request of drpcli, and the status that it expects.
@@ -65,7 +65,7 @@ func recorded(t *testing.T) (all []command) {
 func TestDrpcli_RecordedCommands(t *testing.T) {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	m.SetReady(m.deps())
-	m.upgrader.came = upload.NewlyStaged
+	m.upgrader.came = stage.NewlyStaged
 	var tag string
 	var tried []string
 	for _, c := range recorded(t) {

@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/proxy"
 )
 
 // fetchChainTimeout is the timeout for fetching a member's certificate.

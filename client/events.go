@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/proxy"
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/model"
 )
 

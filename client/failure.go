@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/model"
 )
 

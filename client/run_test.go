@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/model/target"
 )
 
 // Another run starts after the first poll, and the followed one moves to the history.

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/option"
+	"github.com/theseusd/theseus/model/target"
 )
 
 // Stage uploads a package and returns once every member not in exclude has attested its copy. size
@@ -109,8 +109,8 @@ func (o RunOptions) Names() []string { return slices.Sorted(maps.Keys(o.values()
 // Said reports whether any option is set.
 func (o RunOptions) Said() bool { return len(o.values()) > 0 }
 
-func (o RunOptions) values() runoption.Values {
-	values := runoption.Of(&o)
+func (o RunOptions) values() option.Values {
+	values := option.Of(&o)
 	if o.NoBackup {
 		values["backup"] = []string{model.BackupNone}
 	}
@@ -128,12 +128,12 @@ func (o RunOptions) body() any {
 	body := map[string]any{}
 	for name, value := range o.values() {
 		_, inMore := o.More[name]
-		switch opt := runoption.Named(name); {
+		switch opt := option.Named(name); {
 		case inMore:
 			body["more"] = o.More
-		case opt.Type == runoption.List:
+		case opt.Type == option.List:
 			body[name] = value
-		case opt.Type == runoption.Switch, opt.Type == runoption.Number:
+		case opt.Type == option.Switch, opt.Type == option.Number:
 			body[name] = json.RawMessage(value[0])
 		default:
 			body[name] = value[0]

@@ -7,9 +7,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -39,7 +38,7 @@ type Config struct {
 	// regardless.
 	MayJoin func(cluster, joiner string) error
 	// Join joins an existing cluster. It is ignored unless the data directory is empty.
-	Join *join.Invitation
+	Join *pki.Invitation
 	// MaxVoters, unless it is 0, makes a joiner an observer if the cluster has so many voters already.
 	MaxVoters int
 
@@ -48,7 +47,7 @@ type Config struct {
 	Log    *slog.Logger
 
 	wrapLog func(consensus.Log) consensus.Log // wraps the log to inject faults in tests
-	hold    time.Duration                     // overrides route.HoldLimit in tests
+	hold    time.Duration                     // overrides HoldLimit in tests
 }
 
 func (c Config) check() error {

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/internal/member/replication"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -74,7 +73,7 @@ func (n *Node) RevokeJoinToken(ctx context.Context, name string) error {
 }
 
 // Enrol issues a cluster certificate to a joiner with a valid token.
-func (n *Node) Enrol(ctx context.Context, r join.JoinRequest) (join.JoinAnswer, error) {
+func (n *Node) Enrol(ctx context.Context, r pki.JoinRequest) (pki.JoinAnswer, error) {
 	return n.members.Enrol(ctx, r)
 }
 
@@ -137,7 +136,7 @@ func (n *Node) Issues() []string { return n.clock.Issues() }
 // Call calls a member, possibly this one, and decodes the answer into out, which may be nil. The
 // call must be idempotent.
 func (n *Node) Call(ctx context.Context, member, path string, in, out any) error {
-	if !replication.IsUnhurried(ctx) {
+	if !model.IsUnhurried(ctx) {
 		n.raft.Hurry(member)
 	}
 	return n.calls.Call(ctx, member, path, in, out)

@@ -18,10 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/commit"
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -105,7 +103,7 @@ func (h *harness) join(name string) *member {
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(h.t, err)
 	m := h.add(name)
-	m.open(Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: token}})
+	m.open(Config{Join: &pki.Invitation{URL: h.members[0].api.URL, Token: token}})
 	return m
 }
 
@@ -160,12 +158,12 @@ func (m *member) serveAPI() {
 		return
 	}
 	m.api = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var q join.JoinRequest
+		var q pki.JoinRequest
 		status := http.StatusOK
 		err := json.NewDecoder(r.Body).Decode(&q)
 		var answer any
 		if err == nil {
-			answer, err = m.node.Enrol(commit.WithActor(r.Context(), model.Actor{By: "a join token"}), q)
+			answer, err = m.node.Enrol(WithActor(r.Context(), model.Actor{By: "a join token"}), q)
 		}
 		if err != nil {
 			status, answer = http.StatusConflict, model.Error{Messages: []string{err.Error()}}
@@ -300,7 +298,7 @@ func (h *harness) leader() (leader *member) {
 
 // ctx returns the context of an admin's request.
 func (h *harness) ctx() context.Context {
-	ctx, cancel := context.WithTimeout(commit.WithActor(context.Background(), admin()), testTimeout)
+	ctx, cancel := context.WithTimeout(WithActor(context.Background(), admin()), testTimeout)
 	h.t.Cleanup(cancel)
 	return ctx
 }

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/theseusd/theseus/cluster/health"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -106,7 +105,7 @@ func (a attempt) abandoned() error {
 // holdPings calls hold before the member answers a ping, until the sender has given up.
 func (a attempt) holdPings(hold func()) {
 	node := a.to.node
-	node.calls.Handle(health.PathPing, func(context.Context, string, []byte) (any, error) {
+	node.calls.Handle(PathPing, func(context.Context, string, []byte) (any, error) {
 		if a.call.Err() == nil {
 			hold()
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/replication"
+	"github.com/theseusd/theseus/model"
 )
 
 // A member whose disk hangs must be reported as lagging, although it answers heartbeats and pings and
@@ -16,8 +16,8 @@ func TestFollower_LagsWhenDiskHangs(t *testing.T) {
 	asked, hung := h.members[1], h.members[2]
 	lagging := func(want ...string) func() error {
 		return func() error {
-			var a replication.ReplicationAnswer
-			err := asked.node.Call(h.ctx(), asked.self.ID, replication.ReplicationPath, replication.ReplicationQuestion{Members: asked.node.Voters()}, &a)
+			var a model.ReplicationAnswer
+			err := asked.node.Call(h.ctx(), asked.self.ID, model.ReplicationPath, model.ReplicationQuestion{Members: asked.node.Voters()}, &a)
 			if err != nil || !slices.Equal(a.Lagging, want) {
 				return fmt.Errorf("got %v, %v", a.Lagging, err)
 			}

@@ -14,9 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/health"
-	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/cluster/membership"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -35,8 +32,8 @@ func TestJoin_Refusals(t *testing.T) {
 	good, _, err := n.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
 	print, secret, _ := strings.Cut(good, ".")
-	old := model.Token{Hash: join.HashSecret("old"), Join: true, Expires: "2020-01-01T00:00:00Z"}
-	login := model.Token{Hash: join.HashSecret("login"), User: "admin", Expires: time.Now().Add(time.Hour).UTC().Format(time.RFC3339)}
+	old := model.Token{Hash: pki.HashSecret("old"), Join: true, Expires: "2020-01-01T00:00:00Z"}
+	login := model.Token{Hash: pki.HashSecret("login"), User: "admin", Expires: time.Now().Add(time.Hour).UTC().Format(time.RFC3339)}
 	for _, token := range []model.Token{old, login} {
 		_, err := n.Propose(h.ctx(), fsm.New(fsm.OpTokenPut, fsm.TokenPut{Token: token}))
 		must(t, err)
@@ -63,7 +60,7 @@ func TestJoin_Refusals(t *testing.T) {
 		if c.what != nil {
 			c.what(&m.self)
 		}
-		err := m.tryOpen(Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: c.token}})
+		err := m.tryOpen(Config{Join: &pki.Invitation{URL: h.members[0].api.URL, Token: c.token}})
 		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "join https://") {
 			t.Errorf("%s: got %v, want an enrolment error with %q", c.name, err, c.want)
 		}
@@ -84,7 +81,7 @@ func TestJoin_ClusterLevelTooNew(t *testing.T) {
 	must(t, err)
 	m := h.add("n2")
 
-	err = m.tryOpen(Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: token}})
+	err = m.tryOpen(Config{Join: &pki.Invitation{URL: h.members[0].api.URL, Token: token}})
 
 	if err == nil || !strings.Contains(err.Error(), "the cluster is at 99: start n2 with the theseusd that the members run") {
 		t.Errorf("got %v", err)
@@ -137,7 +134,7 @@ func TestMembership_ChangesRefusedDuringUpgrade(t *testing.T) {
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
 	h.inUpgrade(model.PhaseRolling)
-	err = h.add("n4").tryOpen(Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: token}})
+	err = h.add("n4").tryOpen(Config{Join: &pki.Invitation{URL: h.members[0].api.URL, Token: token}})
 	if err == nil || !strings.Contains(err.Error(), "membership is frozen while the upgrade to 1.1.0 is rolling") {
 		t.Errorf("join: %v", err)
 	}
@@ -158,7 +155,7 @@ func TestJoin_AllowedDuringSoak(t *testing.T) {
 	for by, wantErr := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
 		h := newCluster(t, 1)
 		h.withUpgrade(model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{Soak: time.Hour}, Rollback: by})
-		err := h.members[0].store.View(membership.MembershipFrozen)
+		err := h.members[0].store.View(MembershipFrozen)
 		if wantErr == "" && err != nil || wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)) {
 			t.Errorf("rollback requested by %q: got %v, want %q", by, err, wantErr)
 		}
@@ -223,7 +220,7 @@ func TestRemove_MemberDoesNotRejoin(t *testing.T) {
 	h := newCluster(t, 3)
 	gone := h.members[2]
 	must(t, h.members[0].node.Remove(h.ctx(), "n3"))
-	err := h.members[2].node.calls.Post(h.ctx(), h.members[0].self.ID, health.PathPing, []byte("{}"), nil)
+	err := h.members[2].node.calls.Post(h.ctx(), h.members[0].self.ID, PathPing, []byte("{}"), nil)
 	if model.KindOf(err) != model.Forbidden {
 		t.Errorf("the removed member's call: got %v, want Forbidden", err)
 	}
@@ -334,10 +331,10 @@ func TestJoin_ResumesWithoutToken(t *testing.T) {
 	must(t, err)
 	m := h.add("n3")
 	h.enrolOnly(m, token)
-	m.start(Config{Join: &join.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}})
+	m.start(Config{Join: &pki.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}})
 	h.wantMembers("n1", "n2", "n3")
 	m.kill()
-	m.start(Config{Join: &join.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}}) // a member restarts with the same command line
+	m.start(Config{Join: &pki.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}}) // a member restarts with the same command line
 	m.write("still in")
 }
 
@@ -359,7 +356,7 @@ func (h *harness) enrolOnly(m *member, token string) {
 	h.t.Helper()
 	keys, err := pki.OpenKeys(m.dir)
 	must(h.t, err)
-	c := Config{Keys: keys, Dir: m.dir, Self: m.self, Log: m.log, Join: &join.Invitation{URL: h.members[0].api.URL, Token: token}}
+	c := Config{Keys: keys, Dir: m.dir, Self: m.self, Log: m.log, Join: &pki.Invitation{URL: h.members[0].api.URL, Token: token}}
 	peers, err := c.enrol(h.ctx())
 	must(h.t, err)
 	if n := len(h.leader().node.raft.Servers()); len(peers) != n {
@@ -375,7 +372,7 @@ func TestJoinToken_HashedAndExpiring(t *testing.T) {
 	if left := time.Until(expires); left > 2*time.Hour || left < time.Hour {
 		t.Errorf("the token expires in %s", left)
 	}
-	_, secret, err := join.SplitJoinToken(token)
+	_, secret, err := pki.SplitJoinToken(token)
 	must(t, err)
 	files, err := filepath.Glob(h.members[0].dir + "/raft-wal/*")
 	must(t, err)
@@ -402,7 +399,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 	token, _, err := through.node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
 	earlier := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var q join.JoinRequest
+		var q pki.JoinRequest
 		err := json.NewDecoder(r.Body).Decode(&q)
 		answer, refused := through.node.Enrol(r.Context(), q)
 		if err != nil || refused != nil || answer.Level != fsm.Level {
@@ -416,7 +413,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 	defer earlier.Close()
 	earlier.TLS.Certificates = nil
 
-	err = h.add("n2").tryOpen(Config{Join: &join.Invitation{URL: earlier.URL, Token: token}})
+	err = h.add("n2").tryOpen(Config{Join: &pki.Invitation{URL: earlier.URL, Token: token}})
 
 	if err == nil || !strings.Contains(err.Error(), "older than the first release") {
 		t.Errorf("got %v, want an error about the protocol level", err)

@@ -6,14 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/authority"
-	"github.com/theseusd/theseus/cluster/clock"
-	"github.com/theseusd/theseus/cluster/commit"
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/health"
-	"github.com/theseusd/theseus/cluster/membership"
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
@@ -26,11 +20,11 @@ type Node struct {
 	port    *port.Port
 	calls   *port.Calls
 	raft    *consensus.Raft
-	health  *health.Health
-	commits *commit.Committer
-	members *membership.Members
-	cas     *authority.Authority
-	clock   *clock.ClockWatch
+	health  *Health
+	commits *Committer
+	members *Members
+	cas     *Authority
+	clock   *ClockWatch
 
 	lifetime context.Context // cancelled by Close
 	cancel   context.CancelFunc
@@ -90,13 +84,13 @@ func start(c Config, b startup) (*Node, error) {
 func (n *Node) connect(b startup) {
 	c, self := n.Config, n.Self
 	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
-	n.health = health.New(health.HealthConfig{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
-	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
-	n.commits = commit.NewCommitter(commit.CommitConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
-	n.cas = authority.NewAuthority(authority.AuthorityConfig{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
-	n.members = membership.NewMembers(membership.MembershipConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
+	n.health = New(HealthConfig{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
+	router := &Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
+	n.commits = NewCommitter(CommitConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
+	n.cas = NewAuthority(AuthorityConfig{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
+	n.members = NewMembers(MembershipConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
 		Store: c.Store, Self: self, MayJoin: c.MayJoin, Entrust: n.cas.Entrust, Log: c.Log})
-	n.clock = &clock.ClockWatch{ClockConfig: clock.ClockConfig{Keys: c.Keys, Raft: n.raft, Store: c.Store, Self: self.ID, Log: c.Log}}
+	n.clock = &ClockWatch{ClockConfig: ClockConfig{Keys: c.Keys, Raft: n.raft, Store: c.Store, Self: self.ID, Log: c.Log}}
 }
 
 // Park stops accepting members' connections but leaves the listener open, so that the kernel queues

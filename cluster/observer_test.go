@@ -13,7 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -26,7 +26,7 @@ func (h *harness) observe(name string) *member {
 	must(h.t, err)
 	m := h.add(name)
 	m.self.Observer = true
-	m.open(Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: token}})
+	m.open(Config{Join: &pki.Invitation{URL: h.members[0].api.URL, Token: token}})
 	return m
 }
 
@@ -130,7 +130,7 @@ func (h *harness) joinLimited(maxVoters int, through *member, names ...string) {
 	for _, name := range names {
 		m := h.add(name)
 		go func() {
-			joined <- m.tryOpen(Config{Join: &join.Invitation{URL: through.api.URL, Token: token}, MaxVoters: maxVoters})
+			joined <- m.tryOpen(Config{Join: &pki.Invitation{URL: through.api.URL, Token: token}, MaxVoters: maxVoters})
 		}()
 	}
 	for range names {

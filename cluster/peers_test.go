@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/health"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -16,9 +15,9 @@ func TestPeers_BusyMemberIsOnline(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 3)
 	busy := h.members[2].node
-	busy.Handle(health.PathPing, func(ctx context.Context, _ json.RawMessage) (any, error) {
+	busy.Handle(PathPing, func(ctx context.Context, _ json.RawMessage) (any, error) {
 		select {
-		case <-time.After(health.PingLimit + health.PingLimit/2):
+		case <-time.After(PingLimit + PingLimit/2):
 		case <-ctx.Done():
 		}
 		return busy.health.Pong(), nil

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"testing"
 	"time"
-
-	"github.com/theseusd/theseus/cluster/health"
 )
 
 // negativeWait is how long a test watches for something that must not happen. A slow machine cannot cause a
@@ -53,7 +51,7 @@ func TestReadIndex_DeposedLeader(t *testing.T) {
 	later := func(by uint64) {
 		for _, m := range h.members {
 			if m != leader {
-				m.node.Handle(health.PathPing, func(context.Context, json.RawMessage) (any, error) {
+				m.node.Handle(PathPing, func(context.Context, json.RawMessage) (any, error) {
 					p := m.node.health.Pong()
 					p.Term += by
 					return p, nil

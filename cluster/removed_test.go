@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -148,7 +148,7 @@ func TestJoin_CertificateWithoutEnrolment(t *testing.T) {
 	h.enrolOnly(m, token)
 	m.self.Incarnation = "another"
 
-	err = m.tryOpen(Config{Join: &join.Invitation{}})
+	err = m.tryOpen(Config{Join: &pki.Invitation{}})
 
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "no join token was used for it") {
 		t.Errorf("got %v", err)

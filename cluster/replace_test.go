@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -17,7 +17,7 @@ func TestJoin_ReplacesSilentNamesake(t *testing.T) {
 	leader, old := h.leader(), h.members[2]
 	token, _, err := leader.node.NewJoinToken(h.ctx(), time.Hour, 1)
 	must(t, err)
-	invitation := Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: token}}
+	invitation := Config{Join: &pki.Invitation{URL: h.members[0].api.URL, Token: token}}
 	refused := func(want string) {
 		t.Helper()
 		if err := h.add(old.self.Name).tryOpen(invitation); err == nil || !strings.Contains(err.Error(), want) {

@@ -13,7 +13,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/store"
 )
 
@@ -166,7 +166,7 @@ func TestResync_SkipsRemovedPeer(t *testing.T) {
 	must(t, datadir.Resync(lost.dir, lost.log))
 	peers, err := datadir.PendingJoin(lost.dir)
 	must(t, err)
-	at := slices.IndexFunc(peers, func(p join.JoinPeer) bool { return p.ID == removed.self.ID })
+	at := slices.IndexFunc(peers, func(p pki.JoinPeer) bool { return p.ID == removed.self.ID })
 	peers[0], peers[at] = peers[at], peers[0]
 	must(t, datadir.BeginJoining(lost.dir, peers)) // ask the removed member first
 

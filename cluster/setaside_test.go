@@ -11,19 +11,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 )
 
 // joinFor returns an invitation to h's cluster.
-func (h *harness) joinFor() join.Invitation {
+func (h *harness) joinFor() pki.Invitation {
 	h.t.Helper()
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(h.t, err)
-	return join.Invitation{URL: h.members[0].api.URL, Token: token}
+	return pki.Invitation{URL: h.members[0].api.URL, Token: token}
 }
 
-func (m *member) setAside(j join.Invitation) (dirs []string, err error) {
+func (m *member) setAside(j pki.Invitation) (dirs []string, err error) {
 	m.t.Helper()
 	err = datadir.SetAside(m.dir, j, m.log)
 	dirs, bad := filepath.Glob(filepath.Join(m.dir, "before-join-*"))
@@ -70,7 +70,7 @@ func TestSetAside_KeepsDataUnlessJoiningOtherCluster(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 1)
 	j := h.joinFor()
-	for what, j := range map[string]join.Invitation{"its own cluster's token": j, "a malformed token": {URL: j.URL, Token: "x"}, "no join": {}} {
+	for what, j := range map[string]pki.Invitation{"its own cluster's token": j, "a malformed token": {URL: j.URL, Token: "x"}, "no join": {}} {
 		if dirs, err := h.members[0].setAside(j); err != nil || len(dirs) > 0 {
 			t.Errorf("%s: %v, %v", what, dirs, err)
 		}
@@ -117,7 +117,7 @@ func TestJoin_RefusalRestoresOldData(t *testing.T) {
 			t.Fatalf("accepted %d times: joining ended with %v", accepted, err)
 		}
 		if killed {
-			must(t, datadir.SetAside(m.dir, join.Invitation{}, m.log))
+			must(t, datadir.SetAside(m.dir, pki.Invitation{}, m.log))
 		} else {
 			must(t, datadir.EndAside(m.dir, m.log))
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/recovery"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -21,7 +20,7 @@ func (m *member) restart() {
 	if m.node != nil {
 		m.stop()
 	}
-	must(m.t, recovery.SkipEntry(m.dir, m.log))
+	must(m.t, SkipEntry(m.dir, m.log))
 	m.start(Config{})
 }
 
@@ -173,7 +172,7 @@ func TestSkipEntry_RequiresMatchingDigest(t *testing.T) {
 	other := fsm.EntryDigest([]byte("another"))
 	for index, word := range map[uint64]string{applied.Index: "has applied it", applied.Index + 1: "the digest of that entry is"} {
 		must(t, datadir.AskToSkip(m.dir, datadir.LogEntry{Index: index, Digest: other}))
-		if err := recovery.SkipEntry(m.dir, m.log); err == nil || !strings.Contains(err.Error(), word) {
+		if err := SkipEntry(m.dir, m.log); err == nil || !strings.Contains(err.Error(), word) {
 			t.Errorf("entry %d: %v", index, err)
 		}
 	}

@@ -7,13 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/authority"
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/cluster/membership"
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/cluster/recovery"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/boltfile"
 	"github.com/theseusd/theseus/store/fsm"
@@ -25,10 +21,10 @@ var errLost = errors.New("open the cluster member: this data directory belongs t
 
 // startup describes a member's state when it starts.
 type startup struct {
-	first   bool            // the member creates a new cluster
-	joining bool            // the member has yet to be added
-	peers   []join.JoinPeer // the members to send the join request to
-	removed bool            // an earlier process learned that the member was removed
+	first   bool           // the member creates a new cluster
+	joining bool           // the member has yet to be added
+	peers   []pki.JoinPeer // the members to send the join request to
+	removed bool           // an earlier process learned that the member was removed
 }
 
 // prepare sets up the state that Raft needs before it starts.
@@ -53,7 +49,7 @@ func (c Config) prepare(ctx context.Context) (b startup, err error) {
 	case fresh:
 		return b, errors.New("open the cluster member: the data directory is empty, and neither creating nor joining a cluster was requested")
 	}
-	if err := recovery.Recover(c.Dir, c.Store, c.Self, c.Log); err != nil {
+	if err := Recover(c.Dir, c.Store, c.Self, c.Log); err != nil {
 		return b, err
 	}
 	if b.removed, err = datadir.WasRemoved(c.Dir); err != nil {
@@ -62,8 +58,8 @@ func (c Config) prepare(ctx context.Context) (b startup, err error) {
 	return b, c.issuer().Complete()
 }
 
-func (c Config) issuer() authority.Issuer {
-	return authority.Issuer{Store: c.Store, Keys: c.Keys, Self: c.Self, Hosts: c.Hosts}
+func (c Config) issuer() Issuer {
+	return Issuer{Store: c.Store, Keys: c.Keys, Self: c.Self, Hosts: c.Hosts}
 }
 
 // bootstrap creates a cluster of this member alone, and its API CA.
@@ -82,12 +78,12 @@ func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
 }
 
 // enrol obtains this member's certificate, and stores the peers to ask next.
-func (c Config) enrol(ctx context.Context) ([]join.JoinPeer, error) {
+func (c Config) enrol(ctx context.Context) ([]pki.JoinPeer, error) {
 	csr, err := c.Keys.Request(c.Self.ID)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := join.Enrol(ctx, *c.Join, join.NewJoinRequest(c.Self, c.Join.Token, csr), c.Log)
+	answer, err := pki.Enrol(ctx, *c.Join, pki.NewJoinRequest(c.Self, c.Join.Token, csr), c.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -120,10 +116,10 @@ func (n *Node) finishStartup(ctx context.Context, b startup) error {
 
 // joinCluster asks the members to add this one. It returns once the member has the cluster record and, unless
 // it is an observer, a vote. If the join is refused and earlier data was set aside, the join is abandoned.
-func (n *Node) joinCluster(ctx context.Context, peers []join.JoinPeer) error {
-	ctx, cancel := context.WithTimeout(ctx, membership.JoinLimit)
+func (n *Node) joinCluster(ctx context.Context, peers []pki.JoinPeer) error {
+	ctx, cancel := context.WithTimeout(ctx, JoinLimit)
 	defer cancel()
-	err := membership.Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log, MaxVoters: n.MaxVoters}.Join(ctx, peers)
+	err := Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log, MaxVoters: n.MaxVoters}.Join(ctx, peers)
 	if err == nil && !n.Self.Observer {
 		var observer bool
 		if observer, err = n.members.AwaitRole(ctx); observer && n.MaxVoters > 0 {
@@ -136,7 +132,7 @@ func (n *Node) joinCluster(ctx context.Context, peers []join.JoinPeer) error {
 	if err == nil {
 		return datadir.EndJoining(n.Dir)
 	}
-	if join.JoinRefused(err) {
+	if pki.JoinRefused(err) {
 		err = errors.Join(err, datadir.GiveUpJoining(n.Dir))
 	}
 	return err
@@ -170,8 +166,8 @@ func (n *Node) awaitRecord(ctx context.Context) error {
 // keyLookup returns the function that this member uses to authenticate others. Until protocol level 6 has
 // recorded all keys, a certificate from the cluster's CA suffices. A joiner has no records, and relies on the
 // keys or the certificate from its enrolment.
-func (c Config) keyLookup(peers []join.JoinPeer) pki.Known {
-	joinsByKeys := slices.ContainsFunc(peers, func(p join.JoinPeer) bool { return p.Key != "" })
+func (c Config) keyLookup(peers []pki.JoinPeer) pki.Known {
+	joinsByKeys := slices.ContainsFunc(peers, func(p pki.JoinPeer) bool { return p.Key != "" })
 	return func(id string) (key string, ca bool) {
 		err := c.Store.View(func(v *fsm.View) (err error) {
 			if key, err = fsm.Key(v, id); err != nil || key != "" {

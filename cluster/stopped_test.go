@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -67,7 +66,7 @@ func runChild(raw []byte) error {
 		return err
 	}
 	n, err := Open(context.Background(), Config{Store: s, Keys: keys, Dir: r.Dir, Listener: l, Log: slog.New(slog.DiscardHandler), hold: testTimeout,
-		Join: &join.Invitation{URL: r.URL, Token: r.Token}, Self: model.Member{ID: id.ID, Incarnation: id.Incarnation, Name: "child",
+		Join: &pki.Invitation{URL: r.URL, Token: r.Token}, Self: model.Member{ID: id.ID, Incarnation: id.Incarnation, Name: "child",
 			API: "https://child", Raft: l.Addr().String(), Version: "1.0.0"}})
 	if err != nil {
 		return err

@@ -7,15 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/commit"
-	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func (h *harness) joinWith(token string) join.Invitation {
-	return join.Invitation{URL: h.members[0].api.URL, Token: token}
+func (h *harness) joinWith(token string) pki.Invitation {
+	return pki.Invitation{URL: h.members[0].api.URL, Token: token}
 }
 
 // A repeated enrolment counts as one use.
@@ -23,7 +21,7 @@ func TestJoinToken_UseLimit(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
-	actorCtx := commit.WithActor(h.ctx(), model.Actor{By: "admin"})
+	actorCtx := WithActor(h.ctx(), model.Actor{By: "admin"})
 	token, _, err := n.NewJoinToken(actorCtx, time.Hour, 2)
 	must(t, err)
 	j := h.joinWith(token)
@@ -50,13 +48,13 @@ func TestJoinToken_LimitsAuditEntries(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
-	actorCtx := commit.WithActor(h.ctx(), model.Actor{By: "a join token"})
+	actorCtx := WithActor(h.ctx(), model.Actor{By: "a join token"})
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 3)
 	must(t, err)
 	m := h.add("n2")
 	csr, err := h.members[0].keys.Request(m.self.ID)
 	must(t, err)
-	ask := join.NewJoinRequest(m.self, token, csr)
+	ask := pki.NewJoinRequest(m.self, token, csr)
 	refused := 0
 	for i := range 20 {
 		if i%2 == 0 {
@@ -92,9 +90,9 @@ func TestJoinToken_Revoked(t *testing.T) {
 	member, late := h.add("n3"), h.add("n4")
 	member.open(Config{Join: &j})
 	h.enrolOnly(late, token)
-	_, secret, err := join.SplitJoinToken(token)
+	_, secret, err := pki.SplitJoinToken(token)
 	must(t, err)
-	name := model.JoinToken{Hash: join.HashSecret(secret)}.Name()
+	name := model.JoinToken{Hash: pki.HashSecret(secret)}.Name()
 
 	must(t, n.RevokeJoinToken(h.ctx(), name))
 
@@ -118,7 +116,7 @@ func TestJoinToken_ExpiresWithCA(t *testing.T) {
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)
-	_, secret, err := join.SplitJoinToken(token)
+	_, secret, err := pki.SplitJoinToken(token)
 	must(t, err)
 	must(t, n.RotateCA(h.ctx()))
 	must(t, n.RetireCA(h.ctx()))
@@ -152,10 +150,10 @@ func TestJoinToken_NoUseLimitAtPreviousLevel(t *testing.T) {
 // expire makes a join token expire immediately.
 func (h *harness) expire(token string) {
 	h.t.Helper()
-	_, secret, err := join.SplitJoinToken(token)
+	_, secret, err := pki.SplitJoinToken(token)
 	must(h.t, err)
 	a, err := h.leader().node.Propose(h.ctx(), fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: model.JoinToken{
-		Hash: join.HashSecret(secret), Expires: "2001-01-01T00:00:00Z", Uses: 9}, Before: "2000-01-01T00:00:00Z"}))
+		Hash: pki.HashSecret(secret), Expires: "2001-01-01T00:00:00Z", Uses: 9}, Before: "2000-01-01T00:00:00Z"}))
 	must(h.t, errors.Join(err, a.Err()))
 }
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -43,7 +43,7 @@ func TestTrace_WriteThroughFollower(t *testing.T) {
 	token, _, err := leader.node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
 	follows := logs["n2"].recorder()
-	follower.open(Config{Traces: follows, Join: &join.Invitation{URL: leader.api.URL, Token: token}})
+	follower.open(Config{Traces: follows, Join: &pki.Invitation{URL: leader.api.URL, Token: token}})
 
 	at := follows.Begin("")
 	_, err = follower.node.Propose(trace.With(h.ctx(), at), fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "traced"}}))

@@ -16,7 +16,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/browser"
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // startNginxProxy runs nginx with the configuration of docs/install.md in front of the first member of c. It

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
-	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // shuffledScenario is the scenario of a level with some commands left out and others repeated
@@ -64,7 +64,7 @@ func TestRelease_SameRecordsFromSameCommands(t *testing.T) {
 
 			out := must[string](t)(lab.Output(testContext(t), dir, []string{"HOME=" + dir}, theseusd, "self-check", "--records", file("theirs"), "--commands", file("commands"),
 				"--", "--data-dir", dir, "--advertise", "127.0.0.1", "--listen", "127.0.0.1:1", "--raft-listen", "127.0.0.1:2"))
-			var report selfcheck.SelfCheckReport
+			var report binary.SelfCheckReport
 			check(t, json.Unmarshal([]byte(out), &report))
 			if report.Digest != want.Digest || report.Replayed != commands.Count() {
 				t.Errorf("seed %d: %d commands give %s here; the release reports %s", seed, commands.Count(), want.Digest, out)

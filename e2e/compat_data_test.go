@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // oddParams are values that a careless conversion would change.
@@ -87,8 +87,8 @@ func storedIn(t *testing.T, c *lab.Cluster, m *lab.Member) stored {
 	ctx := testContext(t)
 	s := stored{backup: filepath.Join(t.TempDir(), "backup"), records: map[string]string{}, lists: map[string][]string{}}
 	must[string](t)(c.CLI(ctx, m, "backup", "create", "--to", s.backup))
-	_, err := backupfile.ReadBackup(bytes.NewReader(must[[]byte](t)(os.ReadFile(s.backup))), func(_ model.BackupHeader, r backupfile.Record) error {
-		if r.Bucket == backupfile.Users || r.Bucket == backupfile.Profiles && bytes.HasPrefix(r.Key, []byte("kept")) {
+	_, err := export.ReadBackup(bytes.NewReader(must[[]byte](t)(os.ReadFile(s.backup))), func(_ model.BackupHeader, r export.Record) error {
+		if r.Bucket == export.Users || r.Bucket == export.Profiles && bytes.HasPrefix(r.Key, []byte("kept")) {
 			s.records[r.Bucket+"/"+string(r.Key)] = string(r.Value)
 		}
 		return nil

@@ -14,10 +14,10 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
-	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 var updateFixtures = flag.Bool("fixtures", false, "have TestRelease_ColdSwapAndRestore write the records and the backup of each release to testdata")
@@ -48,7 +48,7 @@ func writeFixtures(t *testing.T, r released.Release, c *lab.Cluster, phase model
 		check(t, os.WriteFile(fixture(r, name), packed.Bytes(), 0o644))
 	}
 	args := append([]string{"self-check", "--records", unpacked(t, fixture(r, db)), "--"}, m.Flags()...)
-	var report selfcheck.SelfCheckReport
+	var report binary.SelfCheckReport
 	check(t, json.Unmarshal([]byte(must[string](t)(lab.Output(testContext(t), "", nil, m.Binary(), args...))), &report))
 	check(t, os.WriteFile(fixture(r, string(phase)+".digest"), []byte(report.Digest+"\n"), 0o644))
 }
@@ -73,7 +73,7 @@ func TestRelease_Fixtures(t *testing.T) {
 			checkRecordsFixture(t, r, model.PhaseStaged)
 
 			whole := false
-			found, err := backupfile.ReadBackup(bytes.NewReader(must[[]byte](t)(os.ReadFile(unpacked(t, fixture(r, "backup.gz"))))), func(_ model.BackupHeader, record backupfile.Record) error {
+			found, err := export.ReadBackup(bytes.NewReader(must[[]byte](t)(os.ReadFile(unpacked(t, fixture(r, "backup.gz"))))), func(_ model.BackupHeader, record export.Record) error {
 				whole = whole || bytes.Contains(record.Value, []byte(largestParam(r)))
 				return nil
 			})

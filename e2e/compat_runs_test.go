@@ -9,8 +9,8 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 )
 
 // A release with a single record of a run leaves a history, a failed patch and a schedule. Its CLI stays in use.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 )
 
 const runsPath = "/api/v3/runs?consistent=true"

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/receiptfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // hostLab is three Debian hosts that may be patched and rebooted. Each has a member from `theseus setup`, and
@@ -230,7 +230,7 @@ func (l hostLab) receipt() model.Receipt {
 	signed := awaitAnswer(l, history+"/"+last.ID+"/receipt", func(model.SignedReceipt) bool { return true })
 	l.theseus(0, "system upgrade receipt "+last.ID)
 	ca := must[[]byte](l.t)(os.ReadFile(l.shared("ca.pem")))
-	return must[model.Receipt](l.t)(receiptfile.VerifyReceipt(signed, ca))
+	return must[model.Receipt](l.t)(export.VerifyReceipt(signed, ca))
 }
 
 // wantVersions checks a package's version on each host.

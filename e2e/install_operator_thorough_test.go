@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 )
 
 // etcdCluster starts etcd as one member of three. It appends a byte to the binary, so that the binary differs
@@ -181,7 +181,7 @@ func numberedSteps(t *testing.T, name string) map[int]string {
 // A cluster without a version refuses upgrades until its members are restarted with a versioned binary.
 func TestUnversionedCluster(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, lab.Build{Version: buildstamp.NoVersion}) })
+	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, lab.Build{Version: release.NoVersion}) })
 	ctx, m := testContext(t), c.Members[0]
 	if !strings.Contains(m.LogTail(100), "this build has no version") {
 		t.Error("the member does not say that it has no version")

@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/model/release"
 )
 
 // The same binaries give the same release files, regardless of path and file times. `make thorough` checks
@@ -71,7 +71,7 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	bin := t.TempDir()
 	// Scripts with the programs' version stamps replace the programs, which would take minutes to compress.
 	for _, name := range []string{"theseus", "theseusd"} {
-		script := "#!/bin/sh\n# " + buildstamp.StampText(name, v100.Version) + "\nexec " + binaries(t, v100) + "/" + name + " \"$@\"\n"
+		script := "#!/bin/sh\n# " + release.StampText(name, v100.Version) + "\nexec " + binaries(t, v100) + "/" + name + " \"$@\"\n"
 		script += strings.Repeat("# filler\n", 1000)
 		check(t, localrun.WriteProgram(filepath.Join(bin, name), strings.NewReader(script)))
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
-	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // deafBuild is a build of a recipe's service that starts and listens, and serves no client.
@@ -145,9 +145,9 @@ func TestClients_GaleraWrite(t *testing.T) {
 		out := l.on(l.Hosts[0], fmt.Sprintf(`mariadb -e 'set global %s = on'
 			%s CLIENT_DATABASE=shop theseus recipe galera clients; mariadb -e 'set global %[1]s = off'`,
 			setting, strings.Join(shopLogin, " ")))
-		var checks clientcheck.CheckList
+		var checks manifest.CheckList
 		check(t, json.Unmarshal([]byte(out), &checks))
-		writes := func(c clientcheck.ClientCheck) bool { return c.Step == "a write" && string(c.Result) == want }
+		writes := func(c manifest.ClientCheck) bool { return c.Step == "a write" && string(c.Result) == want }
 		if !slices.ContainsFunc(checks, writes) {
 			t.Errorf("with %s, the write is not %s: %s", setting, want, out)
 		}

@@ -7,16 +7,15 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/service/clientcheck"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/host/recipe"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // wantClients runs the client checks once, and compares "STEP: RESULT" of each.
-func (in *recipeInstance) wantClients(want ...string) clientcheck.CheckList {
+func (in *recipeInstance) wantClients(want ...string) manifest.CheckList {
 	in.t.Helper()
-	var checks clientcheck.CheckList
-	out := in.sh(recipes.Call + in.service.Name + " " + clientcheck.CheckCommand)
+	var checks manifest.CheckList
+	out := in.sh(recipe.Call + in.service.Name + " " + manifest.CheckCommand)
 	check(in.t, json.Unmarshal([]byte(out), &checks))
 	var got []string
 	for _, c := range checks {
@@ -39,7 +38,7 @@ func TestRecipeClients_PostgreSQL(t *testing.T) {
 	in.start(postgresServer + " -h " + recipeHost + " -c ssl=on -c ssl_cert_file=$DIR/cert -c ssl_key_file=$DIR/key")
 	in.succeeds(manifest.Healthy)
 	const secure, begun = "TLS: passed", "the start of a login: passed"
-	stranger := clientcheck.CheckReport{Checks: in.wantClients(secure, begun, "a login with a query: untried")}
+	stranger := manifest.CheckReport{Checks: in.wantClients(secure, begun, "a login with a query: untried")}
 	wantWords(t, stranger.Notes()[0], "add CLIENT_USER=NAME and CLIENT_PASSWORD=PASSWORD to /etc/theseus/services/postgresql.env")
 	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret").wantClients(secure, begun, "a login with a query: passed", "a write: passed")
 	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=wrong").wantClients(secure, begun, "a login with a query: refused", "a write: refused")
@@ -51,7 +50,7 @@ func TestRecipeClients_PostgreSQL(t *testing.T) {
 }
 
 // wantWrite runs the client checks of a PostgreSQL without TLS, and returns that of the write.
-func (in *recipeInstance) wantWrite(result string) clientcheck.ClientCheck {
+func (in *recipeInstance) wantWrite(result string) manifest.ClientCheck {
 	in.t.Helper()
 	client := in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret")
 	checks := client.wantClients("TLS: failed", "the start of a login: passed", "a login with a query: passed", "a write: "+result)
@@ -88,8 +87,8 @@ func TestRecipeClients_PostgreSQLWrite(t *testing.T) {
 func (in *recipeInstance) awaitFull() {
 	in.t.Helper()
 	check(in.t, lab.Until(testContext(in.t), "the server to be full", func() (bool, error) {
-		var answer recipes.Answer
-		err := json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+recipes.Probe)), &answer)
+		var answer recipe.Answer
+		err := json.Unmarshal([]byte(in.sh(recipe.Call+in.service.Name+" "+recipe.Probe)), &answer)
 		return answer.Full, err
 	}))
 }
@@ -176,8 +175,8 @@ func TestRecipeClients_Nginx(t *testing.T) {
 
 func (in *recipeInstance) lastCrash() string {
 	in.t.Helper()
-	var checks clientcheck.CheckList
-	check(in.t, json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+clientcheck.CheckCommand)), &checks))
+	var checks manifest.CheckList
+	check(in.t, json.Unmarshal([]byte(in.sh(recipe.Call+in.service.Name+" "+manifest.CheckCommand)), &checks))
 	return checks[0].LastCrash
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // newRecipeEtcd returns a member that is not started. $PEER is its peer URL.

@@ -5,7 +5,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 func TestRecipe_PostgreSQLSynchronous(t *testing.T) {

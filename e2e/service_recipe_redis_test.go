@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // recipeRedis is the group "cache" of a primary and a replica, and two Sentinels, all with

@@ -11,7 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 func TestRecipe_RedisPriorityZero(t *testing.T) {

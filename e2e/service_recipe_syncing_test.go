@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/host/recipe"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // awaitUnhealthy waits until the probe fails, with or without the mark of an instance that is being rebuilt.
 func (in *recipeInstance) awaitUnhealthy(syncing bool) {
 	in.t.Helper()
 	check(in.t, lab.Until(testContext(in.t), "the probe to fail", func() (bool, error) {
-		var answer recipes.Answer
-		err := json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+recipes.Probe)), &answer)
+		var answer recipe.Answer
+		err := json.Unmarshal([]byte(in.sh(recipe.Call+in.service.Name+" "+recipe.Probe)), &answer)
 		return answer.Unhealthy != "" && answer.Syncing == syncing, err
 	}))
 }

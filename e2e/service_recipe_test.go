@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/host/recipe"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/internal/os/shell"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // These tests run the commands of the recipes against Debian's programs, as plain processes.
@@ -40,11 +40,11 @@ type recipeInstance struct {
 	user    shell.User
 	env     []string
 	stop    func()
-	launch  *recipes.Launch // if not nil, what a unit would tell the recipe
+	launch  *recipe.Launch // if not nil, what a unit would tell the recipe
 }
 
 func newRecipeInstance(t *testing.T, name, service string, env ...string) *recipeInstance {
-	services := must[manifest.Source](t)(manifest.ParseSource(must[[]byte](t)(recipes.Text(name)), "")).Services
+	services := must[manifest.Source](t)(manifest.ParseSource(must[[]byte](t)(recipe.Text(name)), "")).Services
 	in := &recipeInstance{t: t, dir: must[string](t)(os.MkdirTemp(after.Dir, service))}
 	in.service = services[slices.IndexFunc(services, func(s manifest.Service) bool { return s.Name == service })]
 	if os.Geteuid() == 0 {
@@ -70,12 +70,12 @@ func recipePort(t *testing.T) string {
 }
 
 func (in *recipeInstance) try(name, line string) (string, error) {
-	launch := recipes.Launch{}
+	launch := recipe.Launch{}
 	if in.launch != nil {
 		launch = *in.launch
 	}
 	launch.Limit, launch.CallLimit = cmp.Or(launch.Limit, testTimeout), cmp.Or(launch.CallLimit, time.Minute)
-	env := append(slices.Clip(in.env), recipes.LaunchKey+"="+string(must[[]byte](in.t)(json.Marshal(launch))))
+	env := append(slices.Clip(in.env), recipe.LaunchKey+"="+string(must[[]byte](in.t)(json.Marshal(launch))))
 	o := shell.Run(testContext(in.t), shell.Command{Name: name, Line: line, Env: env, User: in.user, Timeout: testTimeout, Wordy: true})
 	if o.Failure != "" {
 		return "", errors.New(o.Failure)
@@ -121,10 +121,10 @@ func (in *recipeInstance) start(line string) (pid int) {
 
 // startAsUnit is like start, and lets the recipe find its settings in the command line and the environment.
 func (in *recipeInstance) startAsUnit(line string) (pid int) {
-	next := recipes.Process{Args: strings.Split(in.sh(`printf '%s\n' `+line), "\n"), Env: in.env, Dir: in.dir}
+	next := recipe.Process{Args: strings.Split(in.sh(`printf '%s\n' `+line), "\n"), Env: in.env, Dir: in.dir}
 	running := next
 	running.PID = in.start(line)
-	in.launch = &recipes.Launch{Unit: in.service.Unit, Next: next, Running: running}
+	in.launch = &recipe.Launch{Unit: in.service.Unit, Next: next, Running: running}
 	return running.PID
 }
 
@@ -138,8 +138,8 @@ func (in *recipeInstance) logs(text string) {
 }
 
 func (in *recipeInstance) run(c manifest.Command) (string, error) {
-	if c == manifest.Cluster || c == recipes.Peers { // the manifests imply these
-		return in.try(string(c), recipes.Call+in.service.Name+" "+string(c))
+	if c == manifest.Cluster || c == recipe.Peers { // the manifests imply these
+		return in.try(string(c), recipe.Call+in.service.Name+" "+string(c))
 	}
 	if in.service.Commands[c] == "" {
 		in.t.Fatalf("%s has no command %s", in.service.Name, c)
@@ -205,7 +205,7 @@ func wantInCluster(want string, instances ...*recipeInstance) {
 func wantPeers(instances ...*recipeInstance) {
 	for _, in := range instances {
 		in.t.Helper()
-		if got := in.succeeds(recipes.Peers); got != recipeHost {
+		if got := in.succeeds(recipe.Peers); got != recipeHost {
 			in.t.Errorf("peers of %s prints %q, want %s", in.service.Name, got, recipeHost)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // The machines share one network, so each instance also connects from its own address. A ping during a

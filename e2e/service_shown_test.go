@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/e2e/browser"
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/receiptfile"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -85,7 +85,7 @@ func checkKVReceipt(t *testing.T, c *lab.Cluster, outcome model.Outcome, version
 		if err != nil {
 			return false, err
 		}
-		r = must[model.Receipt](t)(receiptfile.VerifyReceipt(must[model.SignedReceipt](t)(receiptfile.ReadReceipt([]byte(signed))), must[[]byte](t)(os.ReadFile(c.CAFile))))
+		r = must[model.Receipt](t)(export.VerifyReceipt(must[model.SignedReceipt](t)(export.ReadReceipt([]byte(signed))), must[[]byte](t)(os.ReadFile(c.CAFile))))
 		return r.Outcome == outcome, nil
 	}))
 	if r.Service != "kv" || r.Approved.By != "admin" || r.From != versions[0] || len(r.Members) != len(c.Members) {

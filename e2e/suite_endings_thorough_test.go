@@ -13,16 +13,16 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/testrig/endings"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/endings"
 )
 
 type ending = endings.Ending[ledger.Picture]
 
-var recordEndings = flag.Bool("record", false, "have TestEndings renew the records in internal/testrig/endings")
+var recordEndings = flag.Bool("record", false, "have TestEndings renew the records in upgrader/report/endings")
 
 // recordEnding adds the records from a copy of a data directory to e, and saves it.
 func recordEnding(t *testing.T, name, data string, e ending) {

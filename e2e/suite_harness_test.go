@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // harnessEnv makes the test binary act as a harness. It holds the directory of the binaries.

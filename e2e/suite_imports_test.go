@@ -57,7 +57,7 @@ func TestImportDirection(t *testing.T) {
 func TestDaemon_DoesNotImportPackageBuilder(t *testing.T) {
 	t.Parallel()
 	linked := strings.Fields(must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./cmd/theseusd")))
-	for _, path := range []string{"github.com/theseusd/theseus/internal/service/pack", "github.com/ulikunitz/xz", "github.com/klauspost/compress/zstd"} {
+	for _, path := range []string{"github.com/theseusd/theseus/staging/pack", "github.com/ulikunitz/xz", "github.com/klauspost/compress/zstd"} {
 		if slices.Contains(linked, path) {
 			t.Errorf("theseusd links %s", path)
 		}
@@ -87,13 +87,13 @@ func topFolder(importPath string) (folder string, ours bool) {
 	return folder, ours
 }
 
-// The engine reaches a host or a service only through drive.Subject, and the executor only through executor.Kind.
+// The engine reaches a host or a service only through drive.Subject, and the executor only through agent.Kind.
 func TestEngine_LinksNoWorkOfAKind(t *testing.T) {
 	t.Parallel()
 	const ofKinds = `upgrader/internal/(hosts|services)|internal/service/(adopt|deploy)`
 	for forbidden, packages := range map[string][]string{
-		ofKinds + `|internal/host|upgrader/internal/agent`:    {"rollout", "drive", "start", "report", "status", "receipt", "notify", "turn"},
-		ofKinds + `|internal/host/(patch|installer|rootcall)`: {"internal/agent/executor"},
+		ofKinds + `|host|upgrader/agent/wiring`:      {"rollout", "drive", "start", "report", "status", "receipt", "notify", "turn"},
+		ofKinds + `|host/(patch|installer|rootcall)`: {"internal/agent/executor"},
 	} {
 		match := regexp.MustCompile(`(?m)/theseus/(` + forbidden + `)(/.*)?$`)
 		for _, name := range packages {
@@ -108,19 +108,19 @@ func TestEngine_LinksNoWorkOfAKind(t *testing.T) {
 // mayNameKinds lists the folders and files that may import a kind's package, or read its mark in the record.
 var mayNameKinds = []string{
 	// The kinds' own code.
-	"internal/kind/", "internal/host/", "upgrader/internal/hosts/", "cmd/theseus/internal/hosts/",
+	"model/kind/", "host/", "upgrader/patch/", "cmd/theseus/patch/",
 	// The wiring, which also turns a package into a record.
-	"upgrader/internal/agent/agent.go", "upgrader/admission/admit.go", "upgrader/trust/keys.go",
+	"upgrader/agent/wiring/agent.go", "upgrader/stage/admission.go", "upgrader/stage/trust.go",
 	// Stored commands.
 	"model/", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
-	"store/fsm/blame.go", "store/fsm/blame_level10.go", "internal/estate/received/", "store/fsm/schedule_progress.go",
+	"store/fsm/blame.go", "store/fsm/blame_level10.go", "model/patch/", "store/fsm/schedule_progress.go",
 	"store/fsm/proven_level10.go", "store/fsm/run_amend.go", "store/fsm/approval.go", "store/fsm/patch_result.go",
 	// What blackouts, alerts and approvals mean for a patch and for its undo.
-	"internal/estate/hold/hold.go", "upgrader/start/holds.go",
+	"model/lease/hold.go", "upgrader/control/start_holds.go",
 	// A rig of tests.
-	"upgrader/internal/agent/rig/",
+	"upgrader/agent/rig/",
 	// Released fields and names.
-	"internal/runview/", "upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
+	"upgrader/report/view/", "upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
 }
 
 func TestKinds_NamedOnlyByWiring(t *testing.T) {

@@ -60,7 +60,7 @@ directories = sed 's,/[^/]*$$,,' | sort -u
 # The race detector is five times slower, so it tests only those packages of the daemon whose code or
 # tests are concurrent, or have sweeps to leave out. `make race` covers all packages.
 concurrent = ^\s*go |\.Go\(|[/"]sync[/"]|\bchan\b|AfterFunc|synctest|httptest\.New.*Server|^//go:build .*!race
-single     = /(e2e|cmd/theseus|examples|internal/service/kv|model|service/pack|service/recipes)(/|$$)
+single     = /(e2e|cmd/theseus|examples|internal/kv|model|service/pack|service/recipes)(/|$$)
 sources    = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
 tested     = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
 raced      = $(filter $(tested),$(shell grep -rlE $(sources) '$(concurrent)' . | $(directories) | grep -vE '$(single)'))
@@ -72,18 +72,18 @@ arithmetic = $(addprefix crypto/internal/fips140/,bigmod edwards25519/field mlke
 # start first, so that the others can use the CPUs meanwhile.
 unit-race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race $(arithmetic:%=-gcflags='%=-dwarf=false -race=false') \
-		-skip '^TestReal' -json ./upgrader/binary ./cluster $(raced)
+		-skip '^TestReal' -json ./upgrader/self/binary ./cluster $(raced)
 
 # The tests that unit-plain leaves to unit-sweeps, and their packages. TestReal* start apt or dnf thousands of times.
 slow      = ($(shell $(call names,!race))|TestReal.*)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
-simulator = ./upgrader/internal/simulation
+simulator = ./upgrader/simulation
 long-simulations = ^(TestStress|TestYear|TestSimulation_Sweep)
 
 # TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it. The packages that wait the most start first.
 unit-plain:
 	$(GO) test $(limit) -p 4 -skip '^($(slow)|TestCanary_RollbackTest)$$' \
-		-json ./upgrader/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
+		-json ./upgrader/self/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
 
 unit-simulator:
 	$(GO) test $(limit) -skip '$(long-simulations)' -json $(simulator)
@@ -130,14 +130,14 @@ thorough-simulations:
 	$(GO) test $(limit) -timeout=12h -run TestYear_Sweep -json $(simulator) -years 1000 -weeks 52
 
 thorough-trees:
-	$(GO) test $(limit) -tags thorough -run LargeTree -json ./internal/service/pack
+	$(GO) test $(limit) -tags thorough -run LargeTree -json ./staging/pack
 
 thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
 
 thorough-managers: packages machines
-	$(GO) test $(limit) -tags thorough -count=1 -run TestDebianArchive -json ./internal/host/apt
-	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/installer
+	$(GO) test $(limit) -tags thorough -count=1 -run TestDebianArchive -json ./host/apt
+	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./host/installer
 
 thorough-e2e: packages machines
 	$(GO) test $(limit) -timeout=12h -tags thorough -count=1 -parallel=4 -json ./e2e/...

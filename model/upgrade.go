@@ -173,7 +173,7 @@ type Options struct {
 	// NoOutage is set if the checks of the start found no work for the offline migrations, and so announced no outage.
 	NoOutage bool `json:"no-outage,omitempty" level:"12"`
 
-	// More holds the options of protocol level 7 and later by name. Package internal/runoption declares them.
+	// More holds the options of protocol level 7 and later by name. Package model/option declares them.
 	More map[string]string `json:"more,omitempty" level:"7"`
 }
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
@@ -174,8 +174,8 @@ func TestBuild_TakesVersionFromExtraManifest(t *testing.T) {
 	extra := []byte("name: theseus\nversion: v2.0.0-rc.1+7\nplatforms: [linux/arm64, linux/amd64]\n")
 	programs := bins(t, "linux/amd64", "linux/arm64")
 	for _, dir := range programs {
-		write(t, dir+"/theseusd", buildstamp.StampText("theseusd", "2.0.0-rc.1+7"))
-		write(t, dir+"/theseus", buildstamp.StampText("theseus", "v2.0.0-rc.1+7"))
+		write(t, dir+"/theseusd", release.StampText("theseusd", "2.0.0-rc.1+7"))
+		write(t, dir+"/theseus", release.StampText("theseus", "v2.0.0-rc.1+7"))
 	}
 	archive := build(t, Recipe{Bins: programs, Extra: extra})
 	if f, err := verify(t, archive, archivefile.DefaultLimits(), Trust{AllowUnsigned: true}); err != nil || f.Version != "2.0.0-rc.1+7" {
@@ -261,7 +261,7 @@ func BenchmarkVerify(b *testing.B) {
 	}{{"zip-stored", archivefile.Zip, zip.Store}, {"zip-deflated", archivefile.Zip, zip.Deflate}, {"tar.gz", archivefile.TarGz, 0}} {
 		d := good(nil)
 		d.at("bin/linux/amd64/theseusd").method = how.method
-		d.replace("bin/linux/amd64/theseusd", string(program)+buildstamp.StampText("theseusd", "1.1.0"))
+		d.replace("bin/linux/amd64/theseusd", string(program)+release.StampText("theseusd", "1.1.0"))
 		archive := d.in(b, how.format)
 		b.Run(how.name, func(b *testing.B) {
 			b.SetBytes(int64(len(program)))

@@ -12,7 +12,7 @@ import (
 
 	"aead.dev/minisign"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
@@ -43,10 +43,10 @@ const goodManifest = "name: theseus\nversion: 1.1.0\nplatforms: [linux/amd64, li
 
 // daemonFor and cliFor return fake binaries with a 1.1.0 version stamp.
 func daemonFor(platform string) string {
-	return "daemon for " + platform + buildstamp.StampText("theseusd", "1.1.0")
+	return "daemon for " + platform + release.StampText("theseusd", "1.1.0")
 }
 func cliFor(platform string) string {
-	return "command line for " + platform + buildstamp.StampText("theseus", "1.1.0")
+	return "command line for " + platform + release.StampText("theseus", "1.1.0")
 }
 
 // good returns a draft of a valid package, signed by key.

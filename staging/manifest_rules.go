@@ -15,8 +15,8 @@ import (
 	"github.com/Masterminds/semver/v3"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
@@ -18,17 +18,17 @@ var mislabels = []struct {
 	content       func(program string) string // returns the binary's content
 	names         []string
 }{
-	{"a daemon of an earlier version", "theseusd", func(p string) string { return buildstamp.StampText(p, "1.0.1") },
+	{"a daemon of an earlier version", "theseusd", func(p string) string { return release.StampText(p, "1.0.1") },
 		[]string{"version 1.0.1", "the package states 1.1.0", "--version 1.0.1", "make build VERSION=1.1.0"}},
-	{"a daemon of another build of the version", "theseusd", func(p string) string { return buildstamp.StampText(p, "1.1.0+7") },
+	{"a daemon of another build of the version", "theseusd", func(p string) string { return release.StampText(p, "1.1.0+7") },
 		[]string{"version 1.1.0+7", "the package states 1.1.0"}},
-	{"a CLI of another version", "theseus", func(p string) string { return buildstamp.StampText(p, "1.2.0") },
+	{"a CLI of another version", "theseus", func(p string) string { return release.StampText(p, "1.2.0") },
 		[]string{"version 1.2.0", "the package states 1.1.0"}},
 	{"a daemon without a stamp", "theseusd", func(string) string { return "a program" },
 		[]string{"does not state its version", "protocol level 3", "make build VERSION=1.1.0"}},
-	{"a CLI in place of the daemon", "theseusd", func(string) string { return buildstamp.StampText("theseus", "1.1.0") },
+	{"a CLI in place of the daemon", "theseusd", func(string) string { return release.StampText("theseus", "1.1.0") },
 		[]string{"is theseus 1.1.0, not theseusd"}},
-	{"a daemon with two stamps", "theseusd", func(p string) string { return buildstamp.StampText(p, "1.1.0") + buildstamp.StampText(p, "1.0.0") },
+	{"a daemon with two stamps", "theseusd", func(p string) string { return release.StampText(p, "1.1.0") + release.StampText(p, "1.0.0") },
 		[]string{"more than once", "1.1.0, then 1.0.0"}},
 }
 
@@ -41,7 +41,7 @@ func TestVerify_WrongVersionStamp(t *testing.T) {
 		rows = append(rows, refusalCase{m.what, func(d *draft) { d.replace(name, m.content(m.program)) }, model.Refused, append(m.names, name)})
 	}
 	rows = append(rows, refusalCase{"a daemon of an earlier version for one platform of two", func(d *draft) {
-		d.replace("bin/linux/arm64/theseusd", buildstamp.StampText("theseusd", "1.0.1"))
+		d.replace("bin/linux/arm64/theseusd", release.StampText("theseusd", "1.0.1"))
 	}, model.Refused, []string{"bin/linux/arm64/theseusd", "1.0.1", "1.1.0"}})
 	refuse(t, rows, key, trust, formats...)
 }
@@ -63,7 +63,7 @@ func TestBuild_WrongVersionStamp(t *testing.T) {
 func TestSignFile_WrongVersionStamp(t *testing.T) {
 	key, _ := newKey(t)
 	d := good(nil)
-	d.replace("bin/linux/amd64/theseusd", buildstamp.StampText("theseusd", "1.0.1"))
+	d.replace("bin/linux/amd64/theseusd", release.StampText("theseusd", "1.0.1"))
 	for _, f := range formats {
 		path := filepath.Join(t.TempDir(), "p")
 		if err := os.WriteFile(path, d.in(t, f), 0o644); err != nil {
@@ -86,7 +86,7 @@ func TestVerify_AllowUnstamped(t *testing.T) {
 		if facts, err := verify("a program"); err != nil || !slices.Equal(facts.Unstamped, []string{name}) {
 			t.Errorf("%s: unstamped %q, %v", f, facts.Unstamped, err)
 		}
-		_, err := verify(buildstamp.StampText("theseusd", "1.0.1"))
+		_, err := verify(release.StampText("theseusd", "1.0.1"))
 		checkProblem(t, err, model.Refused, name, "1.0.1")
 	}
 }

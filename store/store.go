@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/fault"
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
@@ -85,7 +84,7 @@ func (s *Store) open(dir string) (err error) {
 	s.formats = &formats{log: s.log, slog: s.slog}
 	_ = s.view(func(tx *bolt.Tx) error { s.formats.refresh(tx); return nil })
 	s.formats.use()
-	if err := fault.FaultyServe(s.current.update); err != nil {
+	if err := fsm.FaultyServe(s.current.update); err != nil {
 		return err
 	}
 	return s.retryStopped()

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/health"
 )
 
 // fakePulse counts heartbeats.
@@ -18,14 +17,14 @@ func (e *fakePulse) Leaving(time.Duration) error { return nil }
 func TestHeartbeat_NotTriggeredByRequests(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
 	e := &fakePulse{}
-	u.loop = health.NewLoopClock(e)
+	u.loop = NewLoopClock(e)
 	if err := u.propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil {
 		t.Fatal(err)
 	}
 	if e.beats != 0 || u.Stalled() {
 		t.Errorf("a request counted as %d heartbeats; stalled: %v", e.beats, u.Stalled())
 	}
-	u.loop.Busy(-2 * health.SilentLimit)
+	u.loop.Busy(-2 * SilentLimit)
 	if e.beats != 1 || !u.Stalled() {
 		t.Errorf("the loop sent %d heartbeats, want one; stalled: %v", e.beats, u.Stalled())
 	}

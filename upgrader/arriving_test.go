@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // buildPackage returns a package of the given version with an incompressible binary.
@@ -24,7 +24,7 @@ func buildPackage(t *testing.T, version string, format archivefile.Format, key *
 	dir := t.TempDir()
 	filling := make([]byte, 1<<20)
 	rand.NewChaCha8([32]byte{}).Read(filling)
-	if err := os.WriteFile(filepath.Join(dir, "theseusd"), append([]byte(buildstamp.StampText("theseusd", version)), filling...), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "theseusd"), append([]byte(release.StampText("theseusd", version)), filling...), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	var archive bytes.Buffer
@@ -61,7 +61,7 @@ func TestStage_RefusesEarly(t *testing.T) {
 			r := newReceiver(t)
 			for _, digest := range []string{"", hex.EncodeToString(sum[:])} {
 				body := io.MultiReader(bytes.NewReader(archive[:256<<10]), failing{})
-				_, _, err := r.Stage(t.Context(), upload.Request{Body: body, By: "ann", Digest: digest, Total: int64(len(archive))})
+				_, _, err := r.Stage(t.Context(), stage.Request{Body: body, By: "ann", Digest: digest, Total: int64(len(archive))})
 				if err == nil || !strings.Contains(err.Error(), c.want) {
 					t.Errorf("%s of %s: %v, want %q", format, c.version, err, c.want)
 				}

@@ -5,17 +5,17 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/rootcall"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/internal/agent/departure"
-	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/agent"
+	"github.com/theseusd/theseus/upgrader/agent/local"
 )
 
 // RestoreServices starts and undrains the services that a stopped member has left out of service. It needs no cluster.
 func RestoreServices(ctx context.Context, member, dataDir, serviceRoot string, log *slog.Logger) error {
 	calls := rootcall.Open(host.Config{Root: serviceRoot, Member: member})
-	return departure.RestoreServices(ctx, &local.Config{Self: model.Member{Name: member}, Host: calls, System: calls,
+	return agent.RestoreServices(ctx, &local.Config{Self: model.Member{Name: member}, Host: calls, System: calls,
 		DataDir: dataDir, Poll: time.Second, Log: log})
 }
 

@@ -9,15 +9,15 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/peer"
-	"github.com/theseusd/theseus/upgrader/turn"
+	"github.com/theseusd/theseus/upgrader/self"
 )
 
 // Voters returns all members of the fleet.
 func (s *fakeNode) Voters() []string { return s.fleet.ids() }
 
-// fakeProcess implements the draining part of turn.Process.
+// fakeProcess implements the draining part of self.Process.
 type fakeProcess struct {
-	turn.Process
+	self.Process
 	lame bool
 }
 

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/upgrader/internal/agent"
-	docs "github.com/theseusd/theseus/upgrader/table/drawn"
+	"github.com/theseusd/theseus/internal/testrig/drawn"
+	"github.com/theseusd/theseus/upgrader/agent/wiring"
 )
 
 func TestDuties_MatchDocs(t *testing.T) {
 	var b strings.Builder
-	for i, d := range (&Upgrader{agent: &agent.Agent{}}).duties() {
+	for i, d := range (&Upgrader{agent: &wiring.Agent{}}).duties() {
 		fmt.Fprintf(&b, "%d. %s\n", i+1, d.what)
 	}
-	docs.Check(t, "../docs/dev/state-machine.md", "upgrader", b.String())
+	drawn.Check(t, "../docs/dev/state-machine.md", "upgrader", b.String())
 }

@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -28,7 +28,7 @@ func (c *fleet) stageMigrations(programs map[string]string) {
 	dir := c.t.TempDir()
 	a := model.Archive{Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}}
 	extra := "migrations:\n"
-	c.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.StampText("theseusd", a.Version)), 0o755))
+	c.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(release.StampText("theseusd", a.Version)), 0o755))
 	for _, name := range []string{sample.Form, sample.Index} {
 		if program, some := programs[name]; some {
 			c.do(os.WriteFile(filepath.Join(dir, name), []byte(program), 0o755))
@@ -106,7 +106,7 @@ func TestStart_UnrunnableMigration(t *testing.T) {
 		c.stageMigrations(map[string]string{sample.Form: program})
 		for _, id := range c.ids() { // no other findings
 			c.members[id].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
-				return readiness.PreflightAnswer{Heard: time.Now(), Said: time.Now()}, nil
+				return control.PreflightAnswer{Heard: time.Now(), Said: time.Now()}, nil
 			}
 		}
 		_, err := c.tryStart("n1", c.look("n1"), model.Options{})
@@ -117,14 +117,14 @@ func TestStart_UnrunnableMigration(t *testing.T) {
 }
 
 // fakeEstimate makes a member return fixed estimates.
-func (c *fleet) fakeEstimate(id string, e ...readiness.Estimate) {
+func (c *fleet) fakeEstimate(id string, e ...control.Estimate) {
 	c.members[id].answers["/upgrade/estimate"] = func(context.Context, json.RawMessage) (any, error) { return e, nil }
 }
 
 func TestEstimate_ReportsWhyMissing(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.stageMigrations(map[string]string{sample.Form: estimatingScript})
-	late := readiness.Estimate{Name: sample.Form, Error: "it was not done within 20s"}
+	late := control.Estimate{Name: sample.Form, Error: "it was not done within 20s"}
 	c.fakeEstimate("n1", late)
 	c.fakeEstimate("n2", late)
 	found := c.migrationFindings(model.Options{})
@@ -141,11 +141,11 @@ func TestEstimate_Timeout(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.stageMigrations(map[string]string{sample.Form: "#!/bin/sh\nexec sleep 600\n", sample.Index: estimatingScript})
 	u := c.members["n1"].up
-	question, err := json.Marshal(readiness.EstimateQuestion{Question: ledger.Ask(u.Store, c.look("n1").Upgrade), Within: 50 * time.Millisecond})
+	question, err := json.Marshal(control.EstimateQuestion{Question: ledger.Ask(u.Store, c.look("n1").Upgrade), Within: 50 * time.Millisecond})
 	c.do(err)
 	answer, err := c.members["n1"].answers["/upgrade/estimate"](t.Context(), question)
 	c.do(err)
-	all := answer.([]readiness.Estimate)
+	all := answer.([]control.Estimate)
 	if len(all) != 2 || all[0].Error == "" || all[0].Unfit || all[1].Error != "earlier migrations used up the time limit" {
 		t.Errorf("answered %+v", all)
 	}
@@ -155,7 +155,7 @@ func TestEstimate_NoMigrations(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.members["n1"].answers["/upgrade/estimate"] = func(context.Context, json.RawMessage) (any, error) {
 		t.Error("an estimate was requested")
-		return []readiness.Estimate{}, nil
+		return []control.Estimate{}, nil
 	}
 	if found := c.migrationFindings(model.Options{}); len(found) > 0 {
 		t.Errorf("found %+v", found)

@@ -1,9 +1,9 @@
 package upgrader
 
 import (
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/impact"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/upgrader/receipt"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -19,7 +19,7 @@ func favored(up *model.Upgrade) (ids []string) {
 			ids = append(ids, turn.Member)
 		} else if row := up.Member(turn.Member); row != nil && row.Step != model.StepProbation && later[row.ID] == 0 {
 			ids = append(ids, turn.Member)
-			ids = append(ids, impact.Probers(up, turn.Member)...)
+			ids = append(ids, receipt.Probers(up, turn.Member)...)
 		}
 	}
 	if up.Turn == nil && len(later) > 0 {

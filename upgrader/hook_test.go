@@ -14,8 +14,8 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/self"
 )
 
 // script writes an executable shell script.
@@ -58,7 +58,7 @@ func TestHooks_RunOncePerTurn(t *testing.T) {
 	u := c.members["n1"].up
 	recorder, file := recordingHook(t)
 	t.Setenv("LEAKED", "a secret of the daemon's")
-	u.hooks.HookPaths = hook.HookPaths{Drain: recorder, Post: recorder}
+	u.hooks.HookPaths = self.HookPaths{Drain: recorder, Post: recorder}
 	turn := "PATH=" + os.Getenv("PATH") + " THESEUS_FROM=1.0.0 THESEUS_HOOK=%s THESEUS_MEMBER=name-of-n1 THESEUS_TO=1.1.0"
 	u.hooks.Self.Name, u.hooks.Self.Version = "name-of-n1", "1.0.0"
 
@@ -81,7 +81,7 @@ func TestHooks_RunOncePerTurn(t *testing.T) {
 	if err := checkHealth(t, u); model.KindOf(err) != model.Unavailable {
 		t.Errorf("health before the post hook: %v, want Unavailable", err)
 	}
-	u.hooks = hook.NewHooks(u.hooks.HookConfig) // as after a restart
+	u.hooks = self.NewHooks(u.hooks.HookConfig) // as after a restart
 	u.hooks.Self.Version = "1.1.0"
 	for range 3 {
 		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
@@ -127,7 +127,7 @@ func TestDrainHook_Failure(t *testing.T) {
 	u := c.members["n1"].up
 	recorder, file := recordingHook(t)
 	var rested []int
-	u.hooks.HookPaths = hook.HookPaths{Drain: script(t, `echo "the balancer says"; echo no >&2; exit 3`), Post: recorder}
+	u.hooks.HookPaths = self.HookPaths{Drain: script(t, `echo "the balancer says"; echo no >&2; exit 3`), Post: recorder}
 	u.hooks.Rest = func(failures int) time.Duration { rested = append(rested, failures); return 0 }
 
 	for attempt := 1; attempt <= rollout.Attempts; attempt++ {
@@ -163,7 +163,7 @@ func TestDrainHook_Failure(t *testing.T) {
 func TestPostHook_FailureIsOnlyLogged(t *testing.T) {
 	c, _ := draining(t, model.Options{}, "n1", "n2", "n3")
 	u := c.members["n1"].up
-	u.hooks.HookPaths = hook.HookPaths{Post: script(t, `echo no >&2; exit 1`)}
+	u.hooks.HookPaths = self.HookPaths{Post: script(t, `echo no >&2; exit 1`)}
 	for range 2 {
 		if _, err := u.hooks.BeforeDrain(t.Context(), c.look("n1").Upgrade); err != nil {
 			t.Fatal(err)

@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/schedule"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 const (
@@ -94,7 +94,7 @@ func (u *Upgrader) runOnce(ctx context.Context, duties []duty) {
 	case <-ctx.Done():
 	case <-changed:
 		if sleep >= idleInterval || u.troubles.persistent() {
-			launch.Pause(ctx, time.Until(began.Add(minPassInterval)))
+			binary.Pause(ctx, time.Until(began.Add(minPassInterval)))
 		}
 	case <-led:
 	case <-u.loop.Woken():
@@ -141,7 +141,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 	u.agent.Executor.Tend(p)
 	u.migrator.Heed(p)
 	u.pruner.Heed(p)
-	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.InWindow(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
+	u.prober.Heed(p.Daemon(), p.Record() == nil || rollout.InWindow(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)
 		acted, err := d.do(ctx, p)

@@ -9,18 +9,16 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
-	"github.com/theseusd/theseus/upgrader/hook"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/verify"
+	"github.com/theseusd/theseus/upgrader/self"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // machine runs the preflight checks on this host.
-func (u *Upgrader) machine(ctx context.Context, q readiness.PreflightQuestion) ([]model.Finding, error) {
+func (u *Upgrader) machine(ctx context.Context, q control.PreflightQuestion) ([]model.Finding, error) {
 	if err := u.health.Able(); err != nil {
 		return nil, err
 	}
@@ -29,7 +27,7 @@ func (u *Upgrader) machine(ctx context.Context, q readiness.PreflightQuestion) (
 	}
 	found := findings(u.Own.Prerequisites(ctx, u.DataDir, 0))
 	needs := u.needs(q)
-	needs.Supervised = u.Own.Supervised || launch.Supervised()
+	needs.Supervised = u.Own.Supervised || binary.Supervised()
 	found = append(found, preflight.Here(u.DataDir).Look(needs)...)
 	found = append(found, u.checkSignature(ctx, q)...)
 	found = append(found, u.checkSettings()...)
@@ -48,7 +46,7 @@ func (u *Upgrader) checkSettings() (found []model.Finding) {
 }
 
 // checkSignature returns a finding if the staged package's signing keys are no longer trusted.
-func (u *Upgrader) checkSignature(ctx context.Context, q readiness.PreflightQuestion) []model.Finding {
+func (u *Upgrader) checkSignature(ctx context.Context, q control.PreflightQuestion) []model.Finding {
 	p, err := u.look()
 	if err != nil || p.Upgrade == nil || p.Upgrade.Archive.Digest != q.Archive {
 		return nil
@@ -70,7 +68,7 @@ func findings(prerequisites []binary.Finding) (found []model.Finding) {
 
 // needs returns the requirements on this host: space for the trial run's copies and for the package
 // if it is not here yet, plus the package's own requirements.
-func (u *Upgrader) needs(q readiness.PreflightQuestion) preflight.Needs {
+func (u *Upgrader) needs(q control.PreflightQuestion) preflight.Needs {
 	space := u.trials.Room() + uint64(max(q.Disk, 0))
 	if have, err := u.Store.Archives(); err == nil && q.Archive != "" && !slices.Contains(have, q.Archive) {
 		space += uint64(q.Size + q.Size/8)
@@ -78,14 +76,14 @@ func (u *Upgrader) needs(q readiness.PreflightQuestion) preflight.Needs {
 	p, err := u.look()
 	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0 && !p.Upgrade.OfServices()
 	return preflight.Needs{
-		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.HookPaths{},
+		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != self.HookPaths{},
 		Migrations: migrates && p.Upgrade.Archive.Digest == q.Archive && !p.Members[u.Self.ID].Observer,
 	}
 }
 
 // readiness returns the configuration of this member's readiness checker.
-func (u *Upgrader) readiness() readiness.ReadinessConfig {
-	return readiness.ReadinessConfig{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
+func (u *Upgrader) readiness() control.ReadinessConfig {
+	return control.ReadinessConfig{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
 		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.try, Estimate: u.Migrations.Estimate, Services: u.agent.Executor.Findings,
 		Restarting: u.restarting}
 }
@@ -111,13 +109,13 @@ func (u *Upgrader) answerStanding(ctx context.Context, _ json.RawMessage) (any, 
 	if err != nil {
 		return nil, model.Problemf(model.Unavailable, "%v", err)
 	}
-	return verify.Standing{Health: health, Version: u.Self.Version, Lost: lost}, nil
+	return control.Standing{Health: health, Version: u.Self.Version, Lost: lost}, nil
 }
 
 // spaceRefusals returns the reasons why this member lacks space for a package, by the same rule as the
 // preflight check.
 func (u *Upgrader) spaceRefusals(a model.Archive) []string {
-	return preflight.Refusals(preflight.Here(u.DataDir).Room(u.needs(readiness.AsksFor(a)).Room))
+	return preflight.Refusals(preflight.Here(u.DataDir).Room(u.needs(control.AsksFor(a)).Room))
 }
 
 // pkg opens this member's copy of a package.

@@ -13,16 +13,14 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/option"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
-	"github.com/theseusd/theseus/upgrader/start"
-	"github.com/theseusd/theseus/upgrader/trial"
 )
 
 // randomCluster is a generated cluster: one store, and members with generated responses.
@@ -60,8 +58,8 @@ func (p *randomCluster) Call(_ context.Context, member, path string, _, out any)
 	}
 	answers := map[string]any{
 		peer.PathHealth:      peer.Health{},
-		"/upgrade/preflight": readiness.PreflightAnswer{Heard: time.Now().Add(-m.behind), Said: time.Now().Add(-m.behind), Findings: m.found},
-		"/upgrade/check":     trial.TrialResult{Findings: m.trial},
+		"/upgrade/preflight": control.PreflightAnswer{Heard: time.Now().Add(-m.behind), Said: time.Now().Add(-m.behind), Findings: m.found},
+		"/upgrade/check":     preflight.TrialResult{Findings: m.trial},
 		"/upgrade/digest":    map[string]string{"digest": m.digest},
 		"/upgrade/estimate":  p.estimates(m),
 	}
@@ -72,9 +70,9 @@ func (p *randomCluster) Call(_ context.Context, member, path string, _, out any)
 	return json.Unmarshal(raw, out)
 }
 
-func (p *randomCluster) estimates(m fakeMember) (all []readiness.Estimate) {
+func (p *randomCluster) estimates(m fakeMember) (all []control.Estimate) {
 	for _, one := range p.archive.Migrations {
-		all = append(all, readiness.Estimate{Name: one.Name, Items: 1, Commits: 1, Unfit: m.unfit, Error: map[bool]string{true: "start it: no such file"}[m.unfit]})
+		all = append(all, control.Estimate{Name: one.Name, Items: 1, Commits: 1, Unfit: m.unfit, Error: map[bool]string{true: "start it: no such file"}[m.unfit]})
 	}
 	return all
 }
@@ -125,7 +123,7 @@ func anyCluster(t fataler, dir string, roll generator) *Upgrader {
 		stage(model.Upgrade{ID: "before", Archive: model.Archive{Digest: "cd", Version: "1.0.0"}, Phase: model.PhaseFinished, Completed: true})
 	}
 	if !roll.problem("nothing staged", 10) {
-		stage(anyUpgrade(roll, p.archive, start.DefaultOptions()))
+		stage(anyUpgrade(roll, p.archive, control.DefaultOptions()))
 	}
 	return u
 }
@@ -235,7 +233,7 @@ func anyStartBody(roll generator) []byte {
 
 // optionNames returns the fields of a start request.
 func optionNames() (names []string) {
-	for _, o := range runoption.Table {
+	for _, o := range option.Table {
 		if !o.SentInMore() {
 			names = append(names, o.Name)
 		}

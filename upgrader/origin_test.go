@@ -8,9 +8,9 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // unstagedAfterTheFirst returns a cluster at 1.0.0 whose upgrade to 1.1.0 was unstaged after n1's turn. kept
@@ -137,17 +137,17 @@ func TestRollback_MemberOnLaterVersion(t *testing.T) {
 	c.staged("1.1.0", "sha256:new")
 	const why = "name-of-n1 already ran a later version than 1.0.0"
 	p := c.look("n1")
-	soaks := model.Options{Soak: start.DefaultSoak}
-	if note := start.FirstNote(p, soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
+	soaks := model.Options{Soak: control.DefaultSoak}
+	if note := control.FirstNote(p, soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
 		t.Errorf("start note: %s", note)
 	}
-	if found := start.NoWayBack(p); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
+	if found := control.NoWayBack(p); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
 		t.Errorf("a check finds %+v", found)
 	}
-	if found := start.IneffectiveOptions(p, model.Options{OnFailure: model.OnFailureRollback}); len(found) != 1 {
+	if found := control.IneffectiveOptions(p, model.Options{OnFailure: model.OnFailureRollback}); len(found) != 1 {
 		t.Errorf("with a rollback on failure it finds %+v", found)
 	}
-	c.done(fsm.OpUpgradeBegin, fsm.UpgradeStart{ID: "next", Options: soaks, Members: start.Rows(p, p.Upgrade, nil)})
+	c.done(fsm.OpUpgradeBegin, fsm.UpgradeStart{ID: "next", Options: soaks, Members: control.Rows(p, p.Upgrade, nil)})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "next", From: model.PhaseChecking, To: model.PhaseFinished})
 	c.runs("n2", "1.1.0", "sha256:new")
 	if w := report.Waiting(c.look("n1")); !strings.Contains(w.What, "it cannot be rolled back: "+why) || strings.Contains(strings.Join(w.Choices, " "), "rollback") {
@@ -183,7 +183,7 @@ func TestHistory_AttemptsPerRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.done(t, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Members: start.Rows(p, p.Upgrade, nil)})
+	l.done(t, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Members: control.Rows(p, p.Upgrade, nil)})
 	l.done(t, fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u", From: model.PhaseChecking, To: model.PhaseRolling})
 	l.done(t, fsm.OpTurnGrant, fsm.TurnRef{ID: "u", Member: "n1", Attempt: 2})
 	l.done(t, fsm.OpTurnClaim, fsm.TurnClaim{ID: "u", Member: "n1", Attempt: 2, Boot: "b"})

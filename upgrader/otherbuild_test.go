@@ -5,10 +5,9 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/compat"
-	"github.com/theseusd/theseus/upgrader/plan"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // If a member runs a different build, the commands that its issue suggests must work.
@@ -43,14 +42,14 @@ func TestIssues_OtherBuildRemedy(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := p.Release.Archive
-	if _, _, err := u.Uploads.Stage(t.Context(), upload.Request{Digest: a.Digest}); err == nil || model.KindOf(err) == model.Conflict {
+	if _, _, err := u.Uploads.Stage(t.Context(), stage.Request{Digest: a.Digest}); err == nil || model.KindOf(err) == model.Conflict {
 		t.Errorf("the current release's package cannot be staged again: %v", err)
 	}
-	if why := compat.Refusals(p, a); len(why) > 0 {
+	if why := stage.Refusals(p, a); len(why) > 0 {
 		t.Errorf("the current release's package is refused: %q", why)
 	}
 	p.Upgrade = &model.Upgrade{Phase: model.PhaseStaged, Archive: a}
-	if plan, err := plan.PlanTo(p, nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {
+	if plan, err := control.PlanTo(p, nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {
 		t.Errorf("plan %+v, %v", plan, err)
 	}
 }

@@ -13,11 +13,10 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/readiness"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // briefFindings returns n1's preflight findings in short form, without those that depend on the test host.
@@ -39,7 +38,7 @@ func (c *fleet) briefFindings(o model.Options, change func(*ledger.Picture)) (sh
 // tryStart returns the ignored findings and the refusal for a start with these options.
 func (c *fleet) tryStart(id string, p ledger.Picture, o model.Options) (accepted []model.Finding, err error) {
 	c.t.Helper()
-	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, start.StartRequest{Options: o}, readiness.Quickly)
+	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, control.StartRequest{Options: o}, control.Quickly)
 	c.do(err)
 	for _, f := range found {
 		if f.Ignored {
@@ -103,7 +102,7 @@ func TestPreflight_EarlierBuild(t *testing.T) {
 		return nil, model.Problemf(model.NotFound, "it runs another version")
 	}
 	c.members["n2"].answers[peer.PathHealth] = func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil }
-	c.members["n2"].answers[readiness.PathReady] = func(context.Context, json.RawMessage) (any, error) { return []string{"name-of-n2: no room: x"}, nil }
+	c.members["n2"].answers[control.PathReady] = func(context.Context, json.RawMessage) (any, error) { return []string{"name-of-n2: no room: x"}, nil }
 	want := []string{"advice earlier-build name-of-n2", "hard prerequisites name-of-n2"}
 	if diff := cmp.Diff(want, c.briefFindings(model.Options{}, func(*ledger.Picture) {})); diff != "" {
 		t.Error(diff)
@@ -114,7 +113,7 @@ func TestPreflight_EarlierBuild(t *testing.T) {
 func (c *fleet) behindBy(id string, d time.Duration) {
 	c.members[id].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
 		now := time.Now().Add(-d)
-		return readiness.PreflightAnswer{Heard: now, Said: now}, nil
+		return control.PreflightAnswer{Heard: now, Said: now}, nil
 	}
 }
 
@@ -132,7 +131,7 @@ func TestStart_SoftFindings(t *testing.T) {
 		t.Errorf("accepted %+v, %v", accepted, err)
 	}
 	const note = "; accepted by admin: clock-offset (name-of-n2: its clock is behind the other members' clocks, 1h0m0s)"
-	if got := start.AcceptedFindings("admin", accepted); got != note {
+	if got := control.AcceptedFindings("admin", accepted); got != note {
 		t.Errorf("noted %q", got)
 	}
 }
@@ -208,7 +207,7 @@ func TestPreflight_BackupRule(t *testing.T) {
 func TestNeeds_CountsSpaceForPackage(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
-	without, with := u.needs(readiness.PreflightQuestion{}), u.needs(readiness.PreflightQuestion{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
+	without, with := u.needs(control.PreflightQuestion{}), u.needs(control.PreflightQuestion{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
 	if with.Room-without.Room != 10<<20 || with.Memory != 5 || without.Room == 0 {
 		t.Errorf("%+v and %+v", without, with)
 	}

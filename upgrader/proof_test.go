@@ -19,17 +19,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/digest"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/trial"
+	"github.com/theseusd/theseus/upgrader/self"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // fleet is an in-memory cluster, with no network.
@@ -152,7 +150,7 @@ func imageAt(t *testing.T, path string) string {
 	if path == "" {
 		return "sha256:old"
 	}
-	image, err := digest.ImageOf(path)
+	image, err := binary.ImageOf(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +179,7 @@ func (c *fleet) addMember(id, kept string) *fakeNode {
 	}
 	node.up = New(Config{Store: s, Cluster: node, Own: own, DataDir: data, Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler),
 		Self: model.Member{ID: id, Name: "name-of-" + id, Version: "1.1.0", Image: "sha256:new", Platform: platform()},
-		Launch: launch.Invocation{Argv: []string{"theseusd", "--data-dir", data, "--listen", "127.0.0.1:0",
+		Launch: binary.Invocation{Argv: []string{"theseusd", "--data-dir", data, "--listen", "127.0.0.1:0",
 			"--raft-listen", "127.0.0.1:0", "--advertise", "127.0.0.1"}}})
 	return node
 }
@@ -215,7 +213,7 @@ func (c *fleet) look(id string) ledger.Picture {
 func daemon(t *testing.T, dir, fault string) string {
 	t.Helper()
 	path, tags := filepath.Join(dir, "theseusd-"+fault), ""
-	flags := "-s -w -X main.versionStamp=" + buildstamp.StampText("theseusd", "1.0.0")
+	flags := "-s -w -X main.versionStamp=" + release.StampText("theseusd", "1.0.0")
 	if fault != "" {
 		tags, flags = "fault", flags+" -X github.com/theseusd/theseus/internal/testrig/fault.kind="+fault
 	}
@@ -392,7 +390,7 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 		t.Errorf("the copy is as of %d, %v, not %d", at, err, c.index)
 	}
 	c.done(fsm.OpParamSet, set("1"))
-	u.candidate.Trials = trial.NewTrialRunner(u.trials.TrialConfig) // as after a restart
+	u.candidate.Trials = self.NewTrialRunner(u.trials.TrialConfig) // as after a restart
 	c.keepCopy("n1")
 	if again, err := indexOf(c.copyOf("n1")); err != nil || again != at {
 		t.Errorf("it was copied again, as of %d, %v", again, err)
@@ -406,7 +404,7 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 		c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 		return c.look("n1")
 	}} {
-		u.candidate.Trials = trial.NewTrialRunner(u.trials.TrialConfig)
+		u.candidate.Trials = self.NewTrialRunner(u.trials.TrialConfig)
 		c.keepCopy("n1")
 		c.do(u.candidate.KeepCopy(t.Context(), over()))
 		c.wantCopies("n1")

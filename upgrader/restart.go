@@ -6,11 +6,11 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/absence"
-	"github.com/theseusd/theseus/upgrader/binary/digest"
-	"github.com/theseusd/theseus/upgrader/internal/restart"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/self"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // restartable gives rolling restarts this member's records and process.
@@ -29,7 +29,7 @@ func (r restartable) Jobs() (all []model.Job, err error) {
 // Check reports what would prevent a restart. That includes a binary replaced on disk, which a restart would
 // run without a trial run or a watcher.
 func (r restartable) Check() (problems []string) {
-	switch image, err := digest.ImageOf(r.u.Own.Path); {
+	switch image, err := binary.ImageOf(r.u.Own.Path); {
 	case err != nil:
 		problems = append(problems, "read its binary: "+err.Error())
 	case image != r.u.Self.Image:
@@ -49,7 +49,7 @@ func (r restartable) RunDrainHook(ctx context.Context, job string, attempt int) 
 // Spared returns an error unless the cluster can spare this member. It ignores the host's services, which
 // keep running.
 func (r restartable) Spared(ctx context.Context) error {
-	_, err := (&absence.StopJudge{Records: r.u.Store, Cluster: r.u.Cluster}).MayStop(ctx, r.u.Self.ID)
+	_, err := (&control.StopJudge{Records: r.u.Store, Cluster: r.u.Cluster}).MayStop(ctx, r.u.Self.ID)
 	return err
 }
 
@@ -68,7 +68,7 @@ func (r restartable) Reexec(ctx context.Context) error { return r.u.holder.Excha
 // restarting returns the finding that refuses an upgrade during a rolling restart.
 func (u *Upgrader) restarting() ([]model.Finding, error) {
 	j, err := u.Restarts.Last()
-	if !restart.JobActive(j) {
+	if !self.JobActive(j) {
 		return nil, err
 	}
 	return []model.Finding{preflight.Hard(preflight.UnderWay, "a rolling restart of the members is in progress",

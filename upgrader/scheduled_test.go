@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/autostart"
-	"github.com/theseusd/theseus/upgrader/schedule"
+	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // soloCluster is a cluster of one leader, which applies proposals directly to its store.
@@ -61,7 +61,7 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),
 		fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "u", Archive: archive}}),
 		fsm.New(fsm.OpStageCommit, fsm.StageCommit{ID: "u", Upgrade: model.Upgrade{ID: "u", Archive: archive, Phase: model.PhaseStaged}}),
-		fsm.New(fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{ID: "u", Note: schedule.NoteScheduled + "admin", Schedule: &model.Schedule{
+		fsm.New(fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{ID: "u", Note: rollout.NoteScheduled + "admin", Schedule: &model.Schedule{
 			At: time.Now().Add(wait).Format(time.RFC3339Nano), By: "admin", Options: model.Options{Deadline: time.Hour, Window: window}}}),
 	} {
 		if a, err := l.Propose(t.Context(), c); err != nil || a.Err() != nil {
@@ -74,7 +74,7 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 // startDue runs the starter once, without a retry delay.
 func startDue(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	t.Helper()
-	u.starter = autostart.NewStarter(u.starter.AutostartConfig)
+	u.starter = control.NewStarter(u.starter.AutostartConfig)
 	p, err := u.glance()
 	if err == nil {
 		acted, err = u.startDue(t.Context(), p)
@@ -97,7 +97,7 @@ func TestSchedule_RetriesRefusedStart(t *testing.T) {
 		}
 	}
 	_, up := startDue(t, u)
-	if issues := schedule.ScheduleIssues(up); len(issues) != 2 || !strings.Contains(issues[0], "is down") || !strings.Contains(issues[1], "is full") {
+	if issues := rollout.ScheduleIssues(up); len(issues) != 2 || !strings.Contains(issues[0], "is down") || !strings.Contains(issues[1], "is full") {
 		t.Errorf("issues %q", issues)
 	}
 	l.down = nil
@@ -123,12 +123,12 @@ func TestSchedule_RetryDelay(t *testing.T) {
 }
 
 func TestSchedule_DroppedWhenLate(t *testing.T) {
-	u, _ := scheduledFor(t, -schedule.StartGrace-time.Minute, "")
+	u, _ := scheduledFor(t, -rollout.StartGrace-time.Minute, "")
 	acted, up := startDue(t, u)
 	if !acted || up.Phase != model.PhaseStaged || up.Schedule != nil {
 		t.Fatalf("phase %s, scheduled %+v", up.Phase, up.Schedule)
 	}
-	if issues := schedule.ScheduleIssues(up); len(issues) != 1 || !strings.HasPrefix(issues[0], schedule.NoteDropped) {
+	if issues := rollout.ScheduleIssues(up); len(issues) != 1 || !strings.HasPrefix(issues[0], rollout.NoteDropped) {
 		t.Errorf("issues %q", issues)
 	}
 	if acted, _ := startDue(t, u); acted {
@@ -212,7 +212,7 @@ func TestWindow_ClosedNotedOnce(t *testing.T) {
 	}
 	acted, up := startDue(t, u)
 	last := up.Transcript[len(up.Transcript)-1]
-	if !acted || !strings.Contains(last, schedule.NoteWindow+"the window "+window+" opens at ") {
+	if !acted || !strings.Contains(last, rollout.NoteWindow+"the window "+window+" opens at ") {
 		t.Errorf("last transcript line: %q", last)
 	}
 	if acted, _ := startDue(t, u); acted {

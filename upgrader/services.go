@@ -7,27 +7,27 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/installer"
-	"github.com/theseusd/theseus/internal/host/pkgmgr"
-	"github.com/theseusd/theseus/internal/host/rootcall"
-	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/installer"
+	"github.com/theseusd/theseus/host/pkgmgr"
+	"github.com/theseusd/theseus/host/rootcall"
+	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/internal/agent"
-	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
-	"github.com/theseusd/theseus/upgrader/internal/agent/local"
-	"github.com/theseusd/theseus/upgrader/internal/rootwatch"
-	"github.com/theseusd/theseus/upgrader/internal/services"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/upgrader/agent/journal"
+	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/trial"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/self"
+	servicejob "github.com/theseusd/theseus/upgrader/service"
 )
 
 // openServices creates the agent for this host's services.
 func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	calls := rootcall.Open(here)
-	u.agent = agent.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
+	u.agent = wiring.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
 		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp, Removed: u.removed,
 		ServiceRoot:  u.ServiceRoot,
 		PackageStamp: func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
@@ -40,12 +40,12 @@ func (u *Upgrader) openServices() {
 			return manager.Builds(ctx).Sources()
 		},
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
-	u.migrator = services.NewMigrator(u.agent.Services, calls)
-	u.pruner = services.NewPruner(u.agent.Services.Config, calls)
-	u.keeper = services.NewKeeper(u.agent.Executor, calls)
+	u.migrator = servicejob.NewMigrator(u.agent.Services, calls)
+	u.pruner = servicejob.NewPruner(u.agent.Services.Config, calls)
+	u.keeper = servicejob.NewKeeper(u.agent.Executor, calls)
 	u.Migrations.OnHosts = u.migrator.Migrate
-	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
-	u.root = rootwatch.NewRootWatcher(rootwatch.RootConfig{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
+	u.keyRelay = &servicejob.KeyRelay{Agent: u.agent.Services, Host: here}
+	u.root = self.NewRootWatcher(self.RootConfig{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
 		Package: func(digest string) (io.ReaderAt, error) { return u.Store.Archive(digest) }, Wake: u.loop.Wake, Log: u.Log})
 }
 
@@ -96,7 +96,7 @@ func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 }
 
 // try runs the upgrade's trial run on this member, without recording the result.
-func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.TrialResult {
+func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) preflight.TrialResult {
 	if kind.Of(up).MovesCluster {
 		return u.candidate.Try(ctx, up)
 	}

@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // finishedUpgrade returns a cluster of n1 with a finished, uncompleted upgrade that ran with these options.
@@ -105,7 +105,7 @@ func TestRollback_StatusIsWorking(t *testing.T) {
 		"unstage":  func() error { _, err := u.Control.Unstage(t.Context(), "admin"); return err },
 		"start":    func() error { return u.Control.Start(t.Context(), nil, "admin") },
 		"stage": func() error {
-			_, _, err := u.Uploads.Stage(t.Context(), upload.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: strings.Repeat("ab", 32)})
+			_, _, err := u.Uploads.Stage(t.Context(), stage.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: strings.Repeat("ab", 32)})
 			return err
 		},
 	} {
@@ -153,7 +153,7 @@ func TestStage_RefusedUntilCompleted(t *testing.T) {
 				l.runs(t, "n2", "1.0.0", sample.OldImage)
 			}
 			for _, digest := range []string{next, ""} { // with and without a digest in advance
-				_, _, err := u.Uploads.Stage(t.Context(), upload.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: digest})
+				_, _, err := u.Uploads.Stage(t.Context(), stage.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: digest})
 				if model.KindOf(err) != model.Conflict || slices.ContainsFunc(c.want, func(w string) bool { return !strings.Contains(err.Error(), w) }) {
 					t.Errorf("staged: %v, want %q", err, c.want)
 				}
@@ -162,7 +162,7 @@ func TestStage_RefusedUntilCompleted(t *testing.T) {
 				if _, err := u.Control.Unstage(t.Context(), "admin"); err != nil {
 					t.Fatal(err)
 				}
-				if _, _, err := u.Uploads.Stage(t.Context(), upload.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: next}); model.KindOf(err) != model.Conflict {
+				if _, _, err := u.Uploads.Stage(t.Context(), stage.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: next}); model.KindOf(err) != model.Conflict {
 					t.Errorf("staged after it was unstaged: %v", err)
 				}
 				if err := u.Control.Complete(t.Context(), []byte(`{"without":["n2"]}`), "admin"); err != nil {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -20,7 +20,7 @@ func TestTranscript_SkippedMigrations(t *testing.T) {
 	a := model.Archive{Version: "1.1.5", Images: map[string]string{platform(): "sha256:new"}}
 	dir, manifest := t.TempDir(), "migrations: [{name: tidy, phase: task}, {name: drop, phase: contract}, {name: move, phase: migrate}, {name: widen, phase: expand}]\n"
 	for _, name := range []string{"theseusd", "widen", "move", "drop", "tidy"} {
-		c.do(os.WriteFile(filepath.Join(dir, name), []byte(buildstamp.StampText(name, a.Version)), 0o755))
+		c.do(os.WriteFile(filepath.Join(dir, name), []byte(release.StampText(name, a.Version)), 0o755))
 	}
 	var archive bytes.Buffer
 	bins := map[string]string{platform(): dir}

@@ -7,11 +7,11 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // rolledBackWith returns an upgrade with a requested rollback and these migrations to undo.
@@ -67,7 +67,7 @@ func TestRollback_ReportsUndo(t *testing.T) {
 		t.Errorf("progress = %+v", r)
 	}
 	up.Archive.Migrations[1].Undo = true
-	found := start.Undoable(up)
+	found := control.Undoable(up)
 	if len(found) != 2 || !strings.HasPrefix(found[0].What, sample.Index+": a rollback before completion undoes") || !strings.HasPrefix(found[1].What, sample.Form+": the package cannot undo this migration") {
 		t.Errorf("before the start it finds %+v", found)
 	}

@@ -9,54 +9,28 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/trace"
-	"github.com/theseusd/theseus/internal/runview"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/absence"
-	"github.com/theseusd/theseus/upgrader/admission"
-	"github.com/theseusd/theseus/upgrader/attest"
-	"github.com/theseusd/theseus/upgrader/autostart"
+	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/backup"
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
-	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
-	"github.com/theseusd/theseus/upgrader/canary"
-	"github.com/theseusd/theseus/upgrader/candidate"
-	"github.com/theseusd/theseus/upgrader/catchup"
-	"github.com/theseusd/theseus/upgrader/cleanup"
-	"github.com/theseusd/theseus/upgrader/compare"
 	"github.com/theseusd/theseus/upgrader/control"
-	"github.com/theseusd/theseus/upgrader/convert"
 	"github.com/theseusd/theseus/upgrader/drive"
-	"github.com/theseusd/theseus/upgrader/health"
-	"github.com/theseusd/theseus/upgrader/hook"
-	"github.com/theseusd/theseus/upgrader/impact"
-	"github.com/theseusd/theseus/upgrader/internal/agent"
-	"github.com/theseusd/theseus/upgrader/internal/agent/local"
-	"github.com/theseusd/theseus/upgrader/internal/hosts"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
-	"github.com/theseusd/theseus/upgrader/internal/restart"
-	"github.com/theseusd/theseus/upgrader/internal/rootwatch"
-	"github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/migrate"
 	"github.com/theseusd/theseus/upgrader/notify"
-	"github.com/theseusd/theseus/upgrader/notify/post"
-	"github.com/theseusd/theseus/upgrader/readiness"
+	patchjob "github.com/theseusd/theseus/upgrader/patch"
 	"github.com/theseusd/theseus/upgrader/receipt"
-	"github.com/theseusd/theseus/upgrader/start"
-	"github.com/theseusd/theseus/upgrader/status"
-	"github.com/theseusd/theseus/upgrader/timeline"
-	"github.com/theseusd/theseus/upgrader/trial"
-	"github.com/theseusd/theseus/upgrader/trust"
-	"github.com/theseusd/theseus/upgrader/turn"
-	"github.com/theseusd/theseus/upgrader/upload"
-	"github.com/theseusd/theseus/upgrader/verify"
+	"github.com/theseusd/theseus/upgrader/report/view"
+	"github.com/theseusd/theseus/upgrader/self"
+	"github.com/theseusd/theseus/upgrader/self/binary"
+	servicejob "github.com/theseusd/theseus/upgrader/service"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // Cluster is the upgrader's interface to the cluster. Every call may be repeated.
@@ -102,23 +76,23 @@ type Cluster interface {
 
 // Pulse receives the loop's heartbeats, and is notified before a swap.
 type Pulse interface {
-	health.Listener
-	turn.Watcher
+	Listener
+	self.Watcher
 }
 
 // Config holds an Upgrader's dependencies.
 type Config struct {
 	Store   *store.Store
 	Cluster Cluster
-	Process turn.Process
+	Process self.Process
 	Own     *binary.Own   // this member's binary on disk
 	Trust   staging.Trust // the signing keys configured on this host
 	Limits  archivefile.Limits
 	Self    model.Member      // this member's identity and version
-	Launch  launch.Invocation // how the watcher restarts the daemon
+	Launch  binary.Invocation // how the watcher restarts the daemon
 	DataDir string
 	Pulse   Pulse // optional
-	Hooks   hook.HookPaths
+	Hooks   self.HookPaths
 	// ServiceRoot is an optional prefix for every path of an adopted service.
 	ServiceRoot string
 	// Access gives migrations access to this member's API.
@@ -149,46 +123,46 @@ type Upgrader struct {
 	Config
 
 	// The following fields are used by the daemon's API and jobs.
-	Keys       *trust.Keys
+	Keys       *stage.Keys
 	Backups    *backup.Keeper
-	Uploads    *upload.Receiver
-	Status     *status.Status
+	Uploads    *stage.Receiver
+	Status     *control.Status
 	Control    *control.Service
-	Checker    *readiness.Checker
-	Verifier   *verify.Verifier
-	Absence    *absence.StopJudge
+	Checker    *control.Checker
+	Verifier   *control.Verifier
+	Absence    *control.StopJudge
 	Migrations *migrate.Runner
-	Conversion *convert.Converter
+	Conversion *self.Converter
 	Notifier   *notify.Sender
-	Restarts   *restart.Restarter
-	Hosts      *hosts.Service
+	Restarts   *self.Restarter
+	Hosts      *patchjob.Service
 
-	loop   *health.LoopClock
-	health *health.Health
+	loop   *LoopClock
+	health *Health
 
 	// The following fields are used by the main loop; see duties.
-	cleaner  *cleanup.Cleaner
-	attester *attest.Attester
-	starter  *autostart.Starter
-	hooks    *hook.Hooks
+	cleaner  *Cleaner
+	attester *stage.Attester
+	starter  *control.Starter
+	hooks    *self.Hooks
 	driver   *drive.Driver
-	follower *catchup.Follower
+	follower *self.Follower
 	troubles *troubles
 
-	agent     *agent.Agent
-	migrator  *services.Migrator
-	pruner    *services.Pruner
-	keeper    *services.Keeper
-	keyRelay  *services.KeyRelay
-	root      *rootwatch.RootWatcher
-	trials    *trial.TrialRunner
-	candidate *candidate.Examiner
-	holder    *turn.Turn
-	canary    *canary.Canary
-	comparer  *compare.Comparer
-	prober    *impact.Prober
+	agent     *wiring.Agent
+	migrator  *servicejob.Migrator
+	pruner    *servicejob.Pruner
+	keeper    *servicejob.Keeper
+	keyRelay  *servicejob.KeyRelay
+	root      *self.RootWatcher
+	trials    *self.TrialRunner
+	candidate *self.Examiner
+	holder    *self.Turn
+	canary    *self.Canary
+	comparer  *drive.Comparer
+	prober    *receipt.Prober
 	receipts  *receipt.Maker
-	timeline  timeline.Timeline
+	timeline  receipt.Timeline
 }
 
 // CompareRecords periodically compares the members' records until ctx is done.
@@ -207,44 +181,44 @@ func (u *Upgrader) ProbeOthers(ctx context.Context) error { return u.prober.Run(
 // start it.
 func New(c Config) *Upgrader {
 	backups := backup.New(backup.Config{Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Self: c.Self, DataDir: c.DataDir, Log: c.Log})
-	u := &Upgrader{Config: c, Backups: backups, loop: health.NewLoopClock(c.Pulse), troubles: newTroubles(c.Log),
-		timeline: timeline.Timeline{Self: c.Self.ID, Recorder: c.Traces}}
-	u.hooks = hook.NewHooks(hook.HookConfig{HookPaths: c.Hooks, Records: c.Store, Cluster: c.Cluster, Self: c.Self, DataDir: c.DataDir,
+	u := &Upgrader{Config: c, Backups: backups, loop: NewLoopClock(c.Pulse), troubles: newTroubles(c.Log),
+		timeline: receipt.Timeline{Self: c.Self.ID, Recorder: c.Traces}}
+	u.hooks = self.NewHooks(self.HookConfig{HookPaths: c.Hooks, Records: c.Store, Cluster: c.Cluster, Self: c.Self, DataDir: c.DataDir,
 		Rest: jobs.Backoff, Busy: u.loop.Busy, Log: c.Log})
-	u.health = health.NewHealth(health.HealthConfig{Self: c.Self, Store: c.Store, Cluster: c.Cluster, Loop: u.loop, Posted: u.hooks.Posted})
-	u.comparer = compare.NewComparer(compare.CompareConfig{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.lookAtDaemon, Log: c.Log})
-	u.prober = impact.NewProber(impact.ImpactConfig{Self: c.Self, Cluster: c.Cluster, Connect: c.Connect, Capabilities: u.capabilities, Log: c.Log})
+	u.health = NewHealth(HealthConfig{Self: c.Self, Store: c.Store, Cluster: c.Cluster, Loop: u.loop, Posted: u.hooks.Posted})
+	u.comparer = drive.NewComparer(drive.CompareConfig{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.lookAtDaemon, Log: c.Log})
+	u.prober = receipt.NewProber(receipt.ImpactConfig{Self: c.Self, Cluster: c.Cluster, Connect: c.Connect, Capabilities: u.capabilities, Log: c.Log})
 	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
-	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.NewPoster(), Log: c.Log})
-	u.Status = status.NewStatus(status.StatusConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
-		Actions:    func(p ledger.Picture) []runview.Action { return u.Control.Actions(p) },
+	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: notify.NewPoster(), Log: c.Log})
+	u.Status = control.NewStatus(control.StatusConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
+		Actions:    func(p ledger.Picture) []view.Action { return u.Control.Actions(p) },
 		Companions: func(p ledger.Picture) []string { return u.agent.Services.Companions(p) },
 		Calls:      func(now time.Time) ([]model.OperatorCall, error) { return u.Hosts.Calls(now) },
 		Host:       func() *model.HostStatus { return u.agent.Inventory.HostStatus() },
 		Instances:  func() ([]model.Instance, bool) { return u.agent.Monitor.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
-	u.Conversion = convert.NewConverter(convert.ConvertConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
-	u.Keys = trust.NewKeys(trust.TrustConfig{Own: c.Trust, Records: c.Store, Package: u.pkg})
+	u.Conversion = self.NewConverter(self.ConvertConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
+	u.Keys = stage.NewKeys(stage.TrustConfig{Own: c.Trust, Records: c.Store, Package: u.pkg})
 	u.openExecutables()
 	u.openServices()
-	u.Restarts = restart.NewRestarter(restart.RestartConfig{Self: c.Self, Records: restartable{u}, Cluster: c.Cluster, Daemon: restartable{u}, Log: c.Log})
-	u.Checker = readiness.NewChecker(u.readiness())
-	admitted := admission.NewAdmission(admission.AdmissionConfig{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
-	u.Uploads = upload.NewReceiver(upload.UploadConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
+	u.Restarts = self.NewRestarter(self.RestartConfig{Self: c.Self, Records: restartable{u}, Cluster: c.Cluster, Daemon: restartable{u}, Log: c.Log})
+	u.Checker = control.NewChecker(u.readiness())
+	admitted := stage.NewAdmission(stage.AdmissionConfig{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
+	u.Uploads = stage.NewReceiver(stage.UploadConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
 		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.spaceRefusals, Completed: admitted.Completed, Log: c.Log})
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell, Ping: c.Cluster.Ping, Started: u.agent.Services.Started})
-	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
-		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, PrometheusUptime: promquery.SourceUptime,
-		PrometheusReach: promquery.ExamineQuery, PrometheusBacking: promquery.SurveyBacking, Peers: c.Cluster, Log: c.Log}
-	local.Handle(c.Cluster, hosts.PathAlertTest, u.Hosts.AnswerAlertTest)
+	u.Hosts = &patchjob.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
+		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: patchjob.Firing, PrometheusUptime: patchjob.SourceUptime,
+		PrometheusReach: patchjob.ExamineQuery, PrometheusBacking: patchjob.SurveyBacking, Peers: c.Cluster, Log: c.Log}
+	local.Handle(c.Cluster, patchjob.PathAlertTest, u.Hosts.AnswerAlertTest)
 	u.Notifier.Hosts = u.Hosts
-	u.Verifier = &verify.Verifier{VerifyConfig: verify.VerifyConfig{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
+	u.Verifier = &control.Verifier{VerifyConfig: control.VerifyConfig{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
 		Services: u.agent.Services, Hosts: u.agent.Services}}
-	u.Absence = &absence.StopJudge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}
-	c.Cluster.Handle(verify.PathStanding, u.answerStanding)
+	u.Absence = &control.StopJudge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}
+	c.Cluster.Handle(control.PathStanding, u.answerStanding)
 	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)
 	return u
 }
@@ -252,34 +226,34 @@ func New(c Config) *Upgrader {
 // openExecutables creates the components that fetch, test and swap binaries.
 func (u *Upgrader) openExecutables() {
 	c := u.Config
-	releases := catchup.NewReleases(catchup.CatchupConfig{Ledger: ledger.Ledger{Records: c.Store, Proposer: c.Cluster}, Peers: c.Cluster, Self: c.Self, Trust: u.Keys.Now,
+	releases := self.NewReleases(self.CatchupConfig{Ledger: ledger.Ledger{Records: c.Store, Proposer: c.Cluster}, Peers: c.Cluster, Self: c.Self, Trust: u.Keys.Now,
 		DataDir: c.DataDir, Package: u.pkg, Extract: c.Own.Extract})
-	u.trials = trial.NewTrialRunner(trial.TrialConfig{Records: c.Store, DataDir: c.DataDir, Self: c.Self, Argv: c.Launch.Argv,
-		Tried: func(r selfcheck.SelfCheckReport) error { return c.Own.Records().Tried(r) }, // the watcher uses the report to judge the new binary's start
+	u.trials = self.NewTrialRunner(self.TrialConfig{Records: c.Store, DataDir: c.DataDir, Self: c.Self, Argv: c.Launch.Argv,
+		Tried: func(r binary.SelfCheckReport) error { return c.Own.Records().Tried(r) }, // the watcher uses the report to judge the new binary's start
 		Busy:  u.loop.Busy, Log: c.Log})
-	u.candidate = candidate.NewExaminer(candidate.CandidateConfig{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
+	u.candidate = self.NewExaminer(self.CandidateConfig{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
 		Package: u.pkg, Vouch: u.Keys.Vouch, Fetch: releases.Fetch})
-	u.canary = canary.NewCanary(canary.CanaryConfig{Self: c.Self, Cluster: c.Cluster, Records: c.Store, Trials: u.trials, Kept: c.Own.Kept, Shapes: c.Shapes})
-	exchange := turn.Exchange{Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch,
+	u.canary = self.NewCanary(self.CanaryConfig{Self: c.Self, Cluster: c.Cluster, Records: c.Store, Trials: u.trials, Kept: c.Own.Kept, Shapes: c.Shapes})
+	exchange := self.Exchange{Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch,
 		Member: c.Self.ID, DataDir: c.DataDir, PendingEdits: c.PendingEdits, Log: c.Log}
-	u.holder = turn.NewTurn(turn.TurnConfig{Exchange: exchange, Self: c.Self, Cluster: c.Cluster, Hooks: u.hooks,
+	u.holder = self.NewTurn(self.TurnConfig{Exchange: exchange, Self: c.Self, Cluster: c.Cluster, Hooks: u.hooks,
 		Extract: u.candidate.Extract, Vouched: u.Keys.Check, KeptReads: u.canary.KeptReads})
-	u.follower = &catchup.Follower{Store: c.Store, Releases: releases, Exchange: exchange, SkipWithOthers: c.Cluster.SkipWithOthers, TryExecutable: u.candidate.TryExecutable,
+	u.follower = &self.Follower{Store: c.Store, Releases: releases, Exchange: exchange, SkipWithOthers: c.Cluster.SkipWithOthers, TryExecutable: u.candidate.TryExecutable,
 		CheckSettings: exchange.CheckSettings,
-		Busy:          func() { u.loop.Busy(u.trials.Limit() + attest.AttestLimit) }, Log: c.Log}
+		Busy:          func() { u.loop.Busy(u.trials.Limit() + stage.AttestLimit) }, Log: c.Log}
 }
 
 // openDuties creates the components behind the loop's duties.
 func (u *Upgrader) openDuties() {
 	c := u.Config
-	u.cleaner = cleanup.NewCleaner(cleanup.CleanupConfig{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
-		Others:    []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy, u.root.Keep},
+	u.cleaner = NewCleaner(CleanupConfig{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
+		Others:    []Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy, u.root.Keep},
 		Receiving: u.Uploads.Holds, Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
-	u.attester = attest.NewAttester(attest.AttestConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
+	u.attester = stage.NewAttester(stage.AttestConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
 		Admitted: u.Uploads.Holds, Room: u.spaceRefusals, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
-	u.starter = autostart.NewStarter(autostart.AutostartConfig{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
-		Obstacles: func(ctx context.Context, p ledger.Picture, o start.StartRequest) (model.Options, []model.Finding, error) {
-			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)
+	u.starter = control.NewStarter(control.AutostartConfig{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
+		Obstacles: func(ctx context.Context, p ledger.Picture, o control.StartRequest) (model.Options, []model.Finding, error) {
+			return u.Checker.Obstacles(ctx, p, o, control.Quickly)
 		}})
 	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent.Executor,
 		Apart: u.comparer.Apart, InContact: c.InContact,

@@ -17,16 +17,16 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // newReceiver returns the upload receiver of a cluster of one.
-func newReceiver(t *testing.T) *upload.Receiver {
+func newReceiver(t *testing.T) *stage.Receiver {
 	return newReceiverWith(t, func(l *soloCluster) Cluster { return l })
 }
 
 // newReceiverWith is like newReceiver, but wraps the cluster with others.
-func newReceiverWith(t *testing.T, others func(*soloCluster) Cluster) *upload.Receiver {
+func newReceiverWith(t *testing.T, others func(*soloCluster) Cluster) *stage.Receiver {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -40,22 +40,22 @@ func newReceiverWith(t *testing.T, others func(*soloCluster) Cluster) *upload.Re
 }
 
 // part returns a request with one part of a user's ten-byte upload.
-func part(by, digest string, from int64, text string) upload.Request {
-	return upload.Request{Body: strings.NewReader(text), By: by, Digest: digest, Total: 10, Part: &upload.Part{From: from, Until: from + int64(len(text))}}
+func part(by, digest string, from int64, text string) stage.Request {
+	return stage.Request{Body: strings.NewReader(text), By: by, Digest: digest, Total: 10, Part: &stage.Part{From: from, Until: from + int64(len(text))}}
 }
 
 func TestUpload_IsolatedPerUser(t *testing.T) {
 	r := newReceiver(t)
 	sum := sha256.Sum256([]byte("0123456789"))
 	digest := hex.EncodeToString(sum[:])
-	send := func(in upload.Request) error {
+	send := func(in stage.Request) error {
 		_, _, err := r.Stage(t.Context(), in)
 		return err
 	}
 	if err := send(part("ann", digest, 0, "01234")); err != nil {
 		t.Fatal(err)
 	}
-	if err := send(upload.Request{Body: strings.NewReader("garbage"), By: "bob", Digest: digest}); err == nil || !strings.Contains(err.Error(), "not sha256:") {
+	if err := send(stage.Request{Body: strings.NewReader("garbage"), By: "bob", Digest: digest}); err == nil || !strings.Contains(err.Error(), "not sha256:") {
 		t.Errorf("garbage: %v", err)
 	}
 	for i := range 5 {
@@ -64,7 +64,7 @@ func TestUpload_IsolatedPerUser(t *testing.T) {
 		}
 	}
 	// Ann's upload is complete. It may still be refused for its content, but not for a gap.
-	if gap := new(upload.Gap); errors.As(send(part("ann", digest, 5, "56789")), &gap) {
+	if gap := new(stage.Gap); errors.As(send(part("ann", digest, 5, "56789")), &gap) {
 		t.Errorf("ann's upload has a gap: %v", gap)
 	}
 	var last error
@@ -95,7 +95,7 @@ func TestUpload_TotalSizeMustMatchAcrossMembers(t *testing.T) {
 		t.Errorf("another total: %v", err)
 	}
 	in = part("ann", in.Digest, 5, "567")
-	if info, came, err := r.Stage(t.Context(), in); err != nil || came != upload.PartTaken || info.Size != 8 {
+	if info, came, err := r.Stage(t.Context(), in); err != nil || came != stage.PartTaken || info.Size != 8 {
 		t.Errorf("the same total: %+v, %v, %v", info, came, err)
 	}
 }
@@ -114,14 +114,14 @@ func TestUpload_ConcurrencyLimits(t *testing.T) {
 		body, in := io.Pipe()
 		bodies = append(bodies, in)
 		go func() {
-			_, _, err := r.Stage(t.Context(), upload.Request{Body: body, By: by})
+			_, _, err := r.Stage(t.Context(), stage.Request{Body: body, By: by})
 			ended <- err
 		}()
 		in.Write([]byte("x")) // returns once the upload is being read
 	}
 	refused := func(by, why string) {
 		t.Helper()
-		_, _, err := r.Stage(t.Context(), upload.Request{Body: strings.NewReader("x"), By: by})
+		_, _, err := r.Stage(t.Context(), stage.Request{Body: strings.NewReader("x"), By: by})
 		if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), why) {
 			t.Errorf("one more of %s: %v, want %q", by, err, why)
 		}

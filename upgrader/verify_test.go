@@ -12,10 +12,9 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/start"
-	"github.com/theseusd/theseus/upgrader/verify"
 )
 
 // verifiable returns an idle cluster whose members answer without a running loop.
@@ -24,15 +23,15 @@ func verifiable(t *testing.T, ids ...string) *fleet {
 	c := newFleet(t, "", ids...)
 	c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 	for _, id := range ids {
-		c.setStanding(id, verify.Standing{Health: peer.Health{Image: "sha256:new", Applied: 1}, Version: "1.0.0"})
+		c.setStanding(id, control.Standing{Health: peer.Health{Image: "sha256:new", Applied: 1}, Version: "1.0.0"})
 		c.runs(id, "1.0.0", "sha256:new")
 	}
 	return c
 }
 
-// setStanding sets a member's response to verify.PathStanding.
-func (c *fleet) setStanding(id string, s verify.Standing) {
-	c.override(id, verify.PathStanding, func(context.Context, json.RawMessage) (any, error) { return s, nil })
+// setStanding sets a member's response to control.PathStanding.
+func (c *fleet) setStanding(id string, s control.Standing) {
+	c.override(id, control.PathStanding, func(context.Context, json.RawMessage) (any, error) { return s, nil })
 }
 
 // runs records a member's version and image.
@@ -68,7 +67,7 @@ func TestVerify_HealthyCluster(t *testing.T) {
 func TestVerify_IgnoresStagedBuild(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	for _, id := range c.ids() {
-		c.setStanding(id, verify.Standing{Health: peer.Health{Image: "sha256:old", Applied: 1}, Version: "1.0.0"})
+		c.setStanding(id, control.Standing{Health: peer.Health{Image: "sha256:old", Applied: 1}, Version: "1.0.0"})
 		c.runs(id, "1.0.0", "sha256:old")
 	}
 	c.failBuild("n1", "it died")
@@ -100,7 +99,7 @@ func (c *fleet) failBuild(id, why string) {
 func TestWait_MemberDownInTrialRun(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	members := c.look("n1").Upgrade.Members
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: members, Options: start.DefaultOptions()})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: members, Options: control.DefaultOptions()})
 	c.done(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: stagedID, Run: 1, Member: "n1"})
 	u, now := c.members["n1"].up, time.Now()
 	u.driver.Now = func() time.Time { return now }
@@ -128,7 +127,7 @@ func TestWait_MemberDownInTrialRun(t *testing.T) {
 // works in mid-upgrade.
 func TestWait_MemberDownInRollout(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: start.DefaultOptions()})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: control.DefaultOptions()})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	for _, id := range c.ids() {
 		c.override(id, peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
@@ -184,21 +183,21 @@ func TestVerify_Findings(t *testing.T) {
 	}{
 		"a member is down": {func(c *fleet) { c.members["n2"].down = true }, []string{"answers name-of-n2: does not answer"}},
 		"store stopped": {func(c *fleet) {
-			c.override("n2", verify.PathStanding, broken(model.Problemf(model.Unavailable, "no disk")))
+			c.override("n2", control.PathStanding, broken(model.Problemf(model.Unavailable, "no disk")))
 		}, []string{"answers name-of-n2: is not healthy: no disk"}},
 		"image differs from the record": {func(c *fleet) {
-			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:other"}, Version: "1.0.0"})
+			c.setStanding("n2", control.Standing{Health: peer.Health{Image: "sha256:other"}, Version: "1.0.0"})
 		}, []string{"record name-of-n2: its version is not recorded (1.0.0 sha256:other, expected 1.0.0 sha256:new)"}},
 		"it runs an older version": {func(c *fleet) {
-			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "0.9.0"})
+			c.setStanding("n2", control.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "0.9.0"})
 			c.runs("n2", "0.9.0", "sha256:new")
 		}, []string{"version name-of-n2: runs a different version than the cluster (0.9.0, expected 1.0.0)"}},
 		"unexpected newer version": {func(c *fleet) {
-			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.2.0"})
+			c.setStanding("n2", control.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.2.0"})
 			c.runs("n2", "1.2.0", "sha256:new")
 		}, []string{"issue name-of-n2: runs 1.2.0"}},
 		"it has lost capabilities": {func(c *fleet) {
-			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.0.0", Lost: "cap_chown=p"})
+			c.setStanding("n2", control.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.0.0", Lost: "cap_chown=p"})
 		}, []string{"capabilities name-of-n2: its binary lacks capabilities that the previous one has (without cap_chown=p"}},
 		"write fails": {func(c *fleet) { c.override("n2", "/upgrade/canary/write", broken(errors.New("no leader"))) },
 			[]string{"write name-of-n2: a write through it fails: no leader"}},
@@ -244,8 +243,8 @@ func TestVerify_Findings(t *testing.T) {
 
 func TestVerify_EarlierBuild(t *testing.T) {
 	c := verifiable(t, "n1", "n2")
-	c.override("n2", verify.PathStanding, func(context.Context, json.RawMessage) (any, error) {
-		return nil, model.Problemf(model.NotFound, "member n2 does not answer %s", verify.PathStanding)
+	c.override("n2", control.PathStanding, func(context.Context, json.RawMessage) (any, error) {
+		return nil, model.Problemf(model.NotFound, "member n2 does not answer %s", control.PathStanding)
 	})
 	c.override("n2", peer.PathHealth, func(context.Context, json.RawMessage) (any, error) {
 		return peer.Health{Image: "sha256:new", Applied: 7}, nil

@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/cluster/commit"
+	"github.com/theseusd/theseus/cluster"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -93,7 +93,7 @@ func (a *Control) Require(r *http.Request, needed Role, part string) error {
 
 // Acting returns r with the user named by as its actor, so that the request's changes are audited.
 func (a *Control) Acting(r *http.Request, by string) *http.Request {
-	return r.WithContext(commit.WithActor(r.Context(), a.actor(r, by)))
+	return r.WithContext(cluster.WithActor(r.Context(), a.actor(r, by)))
 }
 
 func (a *Control) actor(r *http.Request, by string) model.Actor {

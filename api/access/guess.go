@@ -13,7 +13,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -100,7 +99,7 @@ func (l *logins) check(key digest, g guess) (bool, error) {
 	}
 	l.hashing <- struct{}{}
 	defer func() { <-l.hashing }()
-	fits, err := passhash.PasswordFits(g.phc, g.password)
+	fits, err := PasswordFits(g.phc, g.password)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -163,11 +162,11 @@ func (a *Control) Hash(ctx context.Context, password string) (string, error) {
 	select {
 	case a.logins.hashing <- struct{}{}:
 		defer func() { <-a.logins.hashing }()
-		return passhash.HashPassword(password), nil
+		return HashPassword(password), nil
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
 }
 
 // NoPassword returns the hash for a user who has no password yet.
-func NoPassword() string { return passhash.HashOfNobody() }
+func NoPassword() string { return HashOfNobody() }

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -62,7 +61,7 @@ func newMember(t *testing.T) *member {
 	}, m.loggedIn))
 	m.must(t, fsm.OpClusterInit, fsm.ClusterInit{
 		Cluster: model.Cluster{ID: "c1", Version: "1.0.0"},
-		Admin:   model.User{Name: "admin", Password: passhash.HashPassword("secret"), Role: "admin"}})
+		Admin:   model.User{Name: "admin", Password: HashPassword("secret"), Role: "admin"}})
 	return m
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/hosttoken"
+	"github.com/theseusd/theseus/internal/hosttoken"
 )
 
 // hostRoutes are the routes that the host token may read. They are the ones that the CLI's status commands

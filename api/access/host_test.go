@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/hosttoken"
+	"github.com/theseusd/theseus/internal/hosttoken"
 )
 
 func TestHostToken(t *testing.T) {

@@ -17,7 +17,7 @@ const (
 	lookupTimeout = 2 * time.Second
 
 	// lookupInterval limits how often refused logins make this member ask the leader. All that arrive in one
-	// interval share one lookup (see cluster/round).
+	// interval share one lookup (see cluster).
 	lookupInterval = 100 * time.Millisecond
 )
 

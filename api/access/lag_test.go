@@ -9,7 +9,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -34,7 +33,7 @@ func (m *member) logIn(path, user, password string, needed Role) (Role, error) {
 // Hashing takes no time on the fake clock, so counted failures would throttle the last users.
 func TestLagging_NewUsersAndPasswords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, hash := newMember(t), passhash.HashPassword("new")
+		m, hash := newMember(t), HashPassword("new")
 		for i := range failureBurst + 2 {
 			u := model.User{Name: fmt.Sprint("user", i), Password: hash, Role: "viewer"}
 			m.late = func() { m.must(t, fsm.OpUserCreate, fsm.UserCreate{User: u}) }
@@ -52,7 +51,7 @@ func TestLagging_NewUsersAndPasswords(t *testing.T) {
 func TestLagging_RaisedRole(t *testing.T) {
 	for path, needed := range map[string]Role{"/audit": Admin, "/users/eve/token": Viewer} {
 		m := newMember(t)
-		m.must(t, fsm.OpUserCreate, fsm.UserCreate{User: model.User{Name: "eve", Password: passhash.HashPassword("secret"), Role: "viewer"}})
+		m.must(t, fsm.OpUserCreate, fsm.UserCreate{User: model.User{Name: "eve", Password: HashPassword("secret"), Role: "viewer"}})
 		m.late = func() { m.must(t, fsm.OpUserRole, fsm.UserRole{Name: "eve", Role: "admin"}) }
 		if role, err := m.logIn(path, "eve", "secret", needed); role != Admin || err != nil {
 			t.Errorf("%s: role %q, %v", path, role, err)

@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -122,7 +121,7 @@ func (a *Control) tryPassword(ctx context.Context, g guess) (Login, guess, error
 func (a *Control) userOrNobody(name string) (u model.User, known bool, err error) {
 	u, err = fsm.Find(a.config.Records, (*fsm.View).User, name)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return model.User{Password: passhash.HashOfNobody()}, false, nil
+		return model.User{Password: HashOfNobody()}, false, nil
 	}
 	return u, err == nil, err
 }

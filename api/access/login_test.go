@@ -9,9 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 )
 
 // basicOf returns the Basic login of user admin.
@@ -77,7 +76,7 @@ func TestThrottle_LimitsGuessesFromKnownNetwork(t *testing.T) {
 
 func TestThrottle_ParallelGuesses(t *testing.T) {
 	l := newLogins()
-	phc, now := passhash.HashPassword("secret"), time.Now()
+	phc, now := HashPassword("secret"), time.Now()
 	for i := range 100 { // no guess has been hashed yet, as if all arrived at once
 		g := guess{from: graceful.Network(guesser), name: "admin", password: fmt.Sprint(i), phc: phc}
 		if _, err := l.cachedResult(l.digest(g), g.from, now); (err == nil) != (i < failureBurst) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/proxy"
 )
 
 func TestThrottle_BehindProxy(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/model"
 )
 

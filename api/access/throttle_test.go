@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 )
 
 func TestThrottle_FailuresExpire(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

@@ -3,13 +3,13 @@ package metrics
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/backup"
 )
 
 // backups adds the last good backup and the schedule, from the replicated records.
 func (s scrape) backups(v *fsm.View) error {
-	last, err := backupschedule.LastGood(v)
+	last, err := backup.LastGood(v)
 	if err != nil {
 		return err
 	}
@@ -23,7 +23,7 @@ func (s scrape) backups(v *fsm.View) error {
 		failures = record.Failure.Attempts
 	}
 	s.gauge("backup_failed_attempts", "Failed attempts since the last successful scheduled backup.", float64(failures))
-	due, err := backupschedule.Due(record, time.Now())
+	due, err := backup.Due(record, time.Now())
 	if err == nil {
 		s.timestamp("backup_due_timestamp_seconds", "Time at which the next scheduled backup is due, counted from the last successful one.", due)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
 )

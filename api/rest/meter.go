@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 )
 
 // Meter counts requests. Its methods are called concurrently.

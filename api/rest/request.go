@@ -12,8 +12,8 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
-	"github.com/theseusd/theseus/internal/member/graceful"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/graceful"
+	"github.com/theseusd/theseus/internal/trace"
 )
 
 // request holds a request's state. Only the request's goroutine uses it.

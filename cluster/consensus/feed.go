@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/internal/member/throttle"
+	"github.com/theseusd/theseus/internal/throttle"
 )
 
 // The limits on replication to observers. Voters are exempt, so that a commit never waits for an observer.

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/theseusd/theseus/cluster/internal/chunkwire"
 )
 
 // packedVersion is added to the protocol version of an append that has packed chunks. On a release that
@@ -46,7 +44,7 @@ func (r receiver) unpack(q *raft.AppendEntriesRequest) error {
 		return nil
 	}
 	for _, l := range q.Entries {
-		if l.Type != raft.LogCommand || !chunkwire.IsPacked(l.Data) {
+		if l.Type != raft.LogCommand || !IsPacked(l.Data) {
 			continue
 		}
 		whole, err := r.Chunks.Unpack(l.Data)

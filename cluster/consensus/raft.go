@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/cluster/internal/chunkwire"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -37,7 +36,7 @@ type Raft struct {
 	Disk    *Disk
 	Contact *Contact
 	Engine  *Engine
-	Chunks  *chunkwire.ChunkCodec
+	Chunks  *ChunkCodec
 
 	store     *store.Store
 	self      model.Member
@@ -72,7 +71,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 		c.Disk = c.Store.Log()
 	}
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(lifetime, c.Disk, c.Dir, c.Barred, c.Store),
-		Contact: newContact(), Chunks: chunkwire.NewChunkCodec(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
+		Contact: newContact(), Chunks: NewChunkCodec(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
 		resized: make(chan struct{}, 1), ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
 	r.feed = newFeed(r.configuration)
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal

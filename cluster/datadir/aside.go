@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/strictjson"
@@ -44,7 +43,7 @@ type aside struct {
 // works for later starts. Data that an earlier start set aside without joining is restored first.
 //
 // The data directory must be locked, with nothing in it open.
-func SetAside(dir string, j join.Invitation, log *slog.Logger) error {
+func SetAside(dir string, j pki.Invitation, log *slog.Logger) error {
 	a, err := readAside(dir)
 	if err != nil || a != nil && j.URL != "" && Joining(dir) {
 		return err // the earlier join continues
@@ -148,7 +147,7 @@ func readAside(dir string) (*aside, error) {
 
 // decideAside chooses and records a directory for the current data. It returns nil if the data stays in
 // place.
-func decideAside(dir string, j join.Invitation) (*aside, error) {
+func decideAside(dir string, j pki.Invitation) (*aside, error) {
 	ca, err := os.ReadFile(filepath.Join(dir, "tls", "ca.pem"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // never part of a cluster
@@ -160,7 +159,7 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 	if err != nil {
 		return nil, fmt.Errorf("join %s: %w", j.URL, err)
 	}
-	fingerprint, _, err := join.SplitJoinToken(j.Token)
+	fingerprint, _, err := pki.SplitJoinToken(j.Token)
 	if err != nil || slices.Contains(mine, fingerprint) {
 		return nil, nil // an existing member ignores a malformed token
 	}
@@ -176,7 +175,7 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 
 // checkAlone returns an error if the data belongs to another cluster that has several members. same is true
 // if the token is for the data's own cluster, but names an API CA that has since been retired.
-func checkAlone(dir string, j join.Invitation, fingerprint string) (same bool, err error) {
+func checkAlone(dir string, j pki.Invitation, fingerprint string) (same bool, err error) {
 	s, err := store.Open(dir, store.Options{})
 	if err != nil {
 		return false, fmt.Errorf("join %s: read the existing data: %w", j.URL, err)

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 )
 
 // A crash between two moves leaves the files split across both directories. The next start must restore
@@ -26,7 +26,7 @@ func TestSetAside_RestoresAfterCrash(t *testing.T) {
 			}
 			must(t, os.WriteFile(filepath.Join(in, name), nil, 0o600))
 		}
-		must(t, SetAside(dir, join.Invitation{}, slog.New(slog.DiscardHandler)))
+		must(t, SetAside(dir, pki.Invitation{}, slog.New(slog.DiscardHandler)))
 		left, err := os.ReadDir(dir)
 		must(t, err)
 		if len(left) != len(memberFiles())-1 {

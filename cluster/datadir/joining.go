@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 )
@@ -35,7 +35,7 @@ func Joining(dir string) bool {
 }
 
 // BeginJoining records that the member in dir is enrolled, and the peers to ask next.
-func BeginJoining(dir string, peers []join.JoinPeer) error {
+func BeginJoining(dir string, peers []pki.JoinPeer) error {
 	raw, err := json.Marshal(peers)
 	if err != nil {
 		return err
@@ -45,12 +45,12 @@ func BeginJoining(dir string, peers []join.JoinPeer) error {
 
 // PendingJoin returns the peers to ask if an earlier process enrolled but did not finish joining. Otherwise
 // it returns nil.
-func PendingJoin(dir string) ([]join.JoinPeer, error) {
+func PendingJoin(dir string) ([]pki.JoinPeer, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, joinFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	var peers []join.JoinPeer
+	var peers []pki.JoinPeer
 	if err == nil {
 		err = strictjson.Decode(raw, &peers)
 	}

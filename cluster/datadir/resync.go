@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/store"
@@ -28,8 +28,8 @@ func AskForResync(dir string) error {
 
 // resync is the content of resyncFile. It is written before the first file is moved.
 type resync struct {
-	To    string          `json:"to"` // a directory in the data directory
-	Peers []join.JoinPeer `json:"peers"`
+	To    string         `json:"to"` // a directory in the data directory
+	Peers []pki.JoinPeer `json:"peers"`
 }
 
 // recordFiles returns the files that a resync replaces.
@@ -102,7 +102,7 @@ func planResync(dir string) (r resync, err error) {
 			if m.ID == self.ID || err != nil {
 				continue
 			}
-			p := join.JoinPeer{ID: m.ID, Raft: m.Raft}
+			p := pki.JoinPeer{ID: m.ID, Raft: m.Raft}
 			if c.CAKey == nil { // the peer's key is needed only if no CA authenticates the peer
 				p.Key, err = fsm.Key(v, m.ID)
 			}

@@ -11,7 +11,7 @@ import (
 	"net/url"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 )
 
 // Call calls a member, possibly this one, and decodes the response into out, which may be nil. A

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 )
 
 // Stream handles a fetch with a body of known length. The caller closes the body.

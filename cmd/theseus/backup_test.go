@@ -9,10 +9,10 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/theseusd/theseus/cmd/theseus/admin"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/backup"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // interrupted is a terminal that sends Ctrl-C at the first output.
@@ -29,7 +29,7 @@ func TestRestore_InterruptAtPrompt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = backupfile.NewBackupWriter(f, model.BackupHeader{Format: backupfile.BackupFormat, Cluster: "c1"}).Close()
+	_, err = export.NewBackupWriter(f, model.BackupHeader{Format: export.BackupFormat, Cluster: "c1"}).Close()
 	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestRestore_InterruptAtPrompt(t *testing.T) {
 		defer nobody.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		a := &cli.App{Stdin: keyboard, Stdout: io.Discard, Stderr: interrupted(cancel), Env: func(string) string { return "" }}
-		root := cli.Group("theseus", "", backup.BackupCommand(a))
+		root := cli.Group("theseus", "", admin.BackupCommand(a))
 		a.Govern(root)
 		if code := a.Run(ctx, root, []string{"backup", "restore", file}); code != 130 {
 			t.Errorf("exit code %d, want 130", code)

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/catalog"
 )
@@ -21,7 +21,7 @@ import (
 func newCatalog(t *testing.T) (dir string) {
 	t.Helper()
 	dir, bin := t.TempDir(), t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.0")), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(release.StampText("theseusd", "1.1.0")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	r := staging.Recipe{Version: "1.1.0", Bins: map[string]string{"linux/amd64": bin}}

@@ -15,11 +15,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
-	"github.com/theseusd/theseus/cmd/theseus/internal/services"
+	servicecmd "github.com/theseusd/theseus/cmd/theseus/service"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
-	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/model/release"
 )
 
 // shutdownTimeout is how long an interrupted command may take to clean up, such as a demo removing its members.
@@ -30,7 +29,7 @@ var versionStamp string
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "recipe" { // `theseus recipe` runs at each probe, so it skips building the command tree
-		os.Exit(driver.Main(services.Drivers, os.Args[2:]))
+		os.Exit(driver.Main(servicecmd.Drivers, os.Args[2:]))
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
@@ -38,9 +37,9 @@ func main() {
 		time.Sleep(shutdownTimeout)
 		os.Exit(cli.ExitCode(context.Canceled)) // force the exit: the command may be blocked writing to a stalled terminal
 	})
-	a := cli.New(buildstamp.StampVersion(versionStamp))
+	a := cli.New(release.StampVersion(versionStamp))
 	a.ExplainAfter = 2 * time.Second
-	a.Local = func() contexts.Login { return setup.LocalMember(setup.ConfigFile) }
+	a.Local = func() cli.Login { return setup.LocalMember(setup.ConfigFile) }
 	os.Exit(execute(ctx, a, os.Args[1:]))
 }
 

@@ -15,13 +15,13 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/testrig/savedas"
+	"github.com/theseusd/theseus/model/release"
 )
 
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"theseus": func() {
-		a := cli.New(buildstamp.StampVersion(versionStamp))
+		a := cli.New(release.StampVersion(versionStamp))
 		a.Patience = time.Second
 		if os.Getenv("PATIENT") != "" { // set by a script in which a dropped read must be retried
 			a.Patience = 5 * time.Minute
@@ -85,7 +85,7 @@ func programs(ts *testscript.TestScript, neg bool, args []string) {
 	dir := ts.MkAbs(args[1])
 	ts.Check(os.MkdirAll(dir, 0o755))
 	for _, name := range []string{"theseusd", "theseus"} {
-		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(buildstamp.StampText(name, args[0])), 0o755))
+		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(release.StampText(name, args[0])), 0o755))
 	}
 }
 

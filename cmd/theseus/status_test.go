@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 )
 
@@ -22,7 +21,7 @@ func TestLocalMember_WithoutLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	a := &cli.App{Stdout: &out, Stderr: &out, Env: func(string) string { return "" }, Local: func() contexts.Login { return setup.LocalMember(dir + "/config.yaml") }}
+	a := &cli.App{Stdout: &out, Stderr: &out, Env: func(string) string { return "" }, Local: func() cli.Login { return setup.LocalMember(dir + "/config.yaml") }}
 	if code := execute(t.Context(), a, []string{"service", "list"}); code != 0 || !strings.Contains(r.requests(), "GET /services") {
 		t.Errorf("exit code %d: %s", code, &out)
 	}

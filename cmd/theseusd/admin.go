@@ -13,13 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/api/passhash"
+	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // adminPassword is the file in which a cluster's first start stores the first user's password.
@@ -39,7 +39,7 @@ func firstAdmin(dataDir string) (model.User, error) {
 	if err != nil {
 		return model.User{}, fmt.Errorf("set the first password: %w", err)
 	}
-	return model.User{Name: adminName, Password: passhash.HashPassword(password), Role: "admin"}, nil
+	return model.User{Name: adminName, Password: access.HashPassword(password), Role: "admin"}, nil
 }
 
 // logFirstAdmin logs that a new cluster was created, and how to log in. The message also explains the election
@@ -107,7 +107,7 @@ func (f *firstPassword) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-changed:
-			launch.Pause(ctx, passwordPoll) // rate limit, since every write signals a change
+			binary.Pause(ctx, passwordPoll) // rate limit, since every write signals a change
 		}
 	}
 }
@@ -123,7 +123,7 @@ func (f *firstPassword) hash() (hash string, err error) {
 		if errors.Is(err, fsm.ErrNotFound) {
 			err = nil
 		}
-		hash = cmp.Or(user.Password, passhash.HashOfNobody())
+		hash = cmp.Or(user.Password, access.HashOfNobody())
 		return err
 	})
 	return hash, err
@@ -131,7 +131,7 @@ func (f *firstPassword) hash() (hash string, err error) {
 
 func (f *firstPassword) try(hash string, passwords []string) error {
 	for _, password := range passwords {
-		if fits, err := passhash.PasswordFits(hash, strings.TrimSpace(password)); err != nil || fits {
+		if fits, err := access.PasswordFits(hash, strings.TrimSpace(password)); err != nil || fits {
 			return err
 		}
 	}

@@ -5,19 +5,18 @@ import (
 	"log/slog"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/filelock"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // checkBootstrap returns an error if a data directory without state must not become a member.
 func checkBootstrap(c config.Config) error {
 	if c.Join != "" {
-		return join.Invitation{URL: c.Join, Token: c.JoinToken}.Check()
+		return pki.Invitation{URL: c.Join, Token: c.JoinToken}.Check()
 	}
 	if c.Observer {
 		return errors.New("--observer: an observer cannot create a cluster; name the cluster to observe with --join and a join token")
@@ -51,7 +50,7 @@ func checkDataDirUnedited(c config.Config) error {
 	if err != nil || before == "" {
 		return err
 	}
-	if _, running, _ := filelock.LockHolder(before); running { // an unreadable lock shows no second member
+	if _, running, _ := binary.LockHolder(before); running { // an unreadable lock shows no second member
 		return nil
 	}
 	return model.Problemf(model.Refused, "data-dir is %s, which has no state, and the member that ran here kept "+
@@ -62,7 +61,7 @@ func checkDataDirUnedited(c config.Config) error {
 // warnJoinIgnored warns if --join is given without a token to a member that is already a cluster of one,
 // where the flag is ignored. A member that has joined gets no warning: it may keep --join and needs no token.
 func warnJoinIgnored(c config.Config, records *store.Store, log *slog.Logger) error {
-	j := join.Invitation{URL: c.Join, Token: c.JoinToken}
+	j := pki.Invitation{URL: c.Join, Token: c.JoinToken}
 	if c.Join == "" || j.Check() == nil {
 		return nil
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/policy"
 )
 
 // checkBinaryVersion refuses to start a manually installed binary whose version does not fit the records. A binary that
@@ -43,11 +43,11 @@ func checkManualInstall(recorded, version, path string) error {
 	if recorded == "" || recorded == version {
 		return nil
 	}
-	v := policy.Decide(recorded, version, policy.Options{Force: true}) // another build of the same version is fine
+	v := release.Decide(recorded, version, release.Options{Force: true}) // another build of the same version is fine
 	if v.Allowed {
 		return nil
 	}
-	if v.Rule == policy.Downgrade {
+	if v.Rule == release.Downgrade {
 		return model.Problemf(model.Refused, "the state is newer than this binary: the cluster is at version %s, and %s is %s: replace it with theseusd %s and start it again",
 			recorded, path, version, recorded)
 	}
@@ -57,7 +57,7 @@ func checkManualInstall(recorded, version, path string) error {
 
 // checkJoinerVersion checks a joiner that is ahead of the cluster against the version rules.
 func checkJoinerVersion(recorded, version string) error {
-	v := policy.Decide(recorded, version, policy.Options{Force: true})
+	v := release.Decide(recorded, version, release.Options{Force: true})
 	if v.Allowed {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/binary"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 func TestVersionCheck_WhichBinariesMayStart(t *testing.T) {

@@ -20,35 +20,27 @@ import (
 	"github.com/theseusd/theseus/cluster"
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/cluster/recovery"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/cmd/theseusd/internal/otlp"
-	"github.com/theseusd/theseus/cmd/theseusd/internal/owndeb"
-	"github.com/theseusd/theseus/internal/member/graceful"
-	"github.com/theseusd/theseus/internal/member/logtail"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/graceful"
+	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/logtail"
 	"github.com/theseusd/theseus/upgrader"
 	"github.com/theseusd/theseus/upgrader/backup"
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
-	"github.com/theseusd/theseus/upgrader/binary/filelock"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
-	"github.com/theseusd/theseus/upgrader/binary/watcher"
-	"github.com/theseusd/theseus/upgrader/hook"
-	"github.com/theseusd/theseus/upgrader/impact"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/migrate"
-	"github.com/theseusd/theseus/upgrader/verify"
+	"github.com/theseusd/theseus/upgrader/receipt"
+	"github.com/theseusd/theseus/upgrader/self"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
-// Names of the descriptors inherited across an exec; see upgrader/binary/launch.
+// Names of the descriptors inherited across an exec; see upgrader/self/binary.
 const (
 	inheritAPI  = "api"
 	inheritRaft = "raft"
@@ -60,9 +52,9 @@ const (
 // daemon holds the components of a serving process, lowest layer first.
 type daemon struct {
 	conf      config.Config
-	inherited *launch.Inheritance
+	inherited *binary.Inheritance
 	manager   *serviceManager
-	heartbeat *attempt.Heartbeat
+	heartbeat *binary.Heartbeat
 	log       *slog.Logger
 	level     *slog.LevelVar // the current log level
 	stderr    *logQueue      // the log's output
@@ -79,14 +71,14 @@ type daemon struct {
 	cert         *apiCertificate
 	api          *api.API
 	server       *graceful.Server
-	spans        *otlp.Exporter  // nil without a collector
+	spans        *trace.Exporter // nil without a collector
 	traces       *trace.Recorder // nil without a collector
 	served       chan error      // how serving ended
 
 	continues  bool     // this process takes over a running member, after an exec or within an attempt
 	overridden bool     // conf differs from the settings, because an edit could not be applied
 	nameIssues []string // why --name was not applied
-	deb        owndeb.ownDebWatch
+	deb        ownDebWatch
 
 	trusted  staging.Trust
 	own      *binary.Own
@@ -105,7 +97,7 @@ func (d *daemon) lock() (err error) {
 	if err := os.MkdirAll(d.conf.DataDir, 0o700); err != nil {
 		return fmt.Errorf("create the data directory: %w", err)
 	}
-	d.lockFile, err = filelock.LockDataDir(d.conf.DataDir)
+	d.lockFile, err = binary.LockDataDir(d.conf.DataDir)
 	return err
 }
 
@@ -154,7 +146,7 @@ func (d *daemon) firstStart() error {
 // rewatch starts the previous binary as the watcher of an open attempt. If that binary is missing or damaged,
 // the member serves anyway.
 func (d *daemon) rewatch() {
-	if err := watcher.ResumeWatcher(d.own.Path); err != nil {
+	if err := binary.ResumeWatcher(d.own.Path); err != nil {
 		d.log.Error("could not resume the watcher; the new binary starts unwatched", "error", err)
 	}
 }
@@ -164,14 +156,14 @@ func (d *daemon) setAside(context.Context) error {
 	if d.continues {
 		return nil
 	}
-	return datadir.SetAside(d.conf.DataDir, join.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}, d.log)
+	return datadir.SetAside(d.conf.DataDir, pki.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}, d.log)
 }
 
 // resync sets this member's records aside if the member has to copy them again from the other members.
 func (d *daemon) resync(context.Context) error { return datadir.Resync(d.conf.DataDir, d.log) }
 
 // skipEntry skips a log entry that no member can apply, if an operator or the other members requested it.
-func (d *daemon) skipEntry(context.Context) error { return recovery.SkipEntry(d.conf.DataDir, d.log) }
+func (d *daemon) skipEntry(context.Context) error { return cluster.SkipEntry(d.conf.DataDir, d.log) }
 
 // claim records that the binary belongs to this member. It runs once the member exists.
 func (d *daemon) claim(context.Context) error {
@@ -294,7 +286,7 @@ func (d *daemon) configureBootstrap(c *cluster.Config) error {
 		return stateLost(d.conf.DataDir)
 	}
 	if d.conf.Join != "" {
-		c.Join = &join.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}
+		c.Join = &pki.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}
 		return nil
 	}
 	if err := checkBootstrap(d.conf); err != nil { // an earlier start may have been cut short
@@ -315,7 +307,7 @@ func bootID() string {
 }
 
 func (d *daemon) openUpgrader(context.Context) error {
-	start, err := launch.CurrentInvocation()
+	start, err := binary.CurrentInvocation()
 	if err != nil {
 		return err
 	}
@@ -323,8 +315,8 @@ func (d *daemon) openUpgrader(context.Context) error {
 	d.upgrader = upgrader.New(upgrader.Config{
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
-		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
-		Favor: d.node.Favor, InContact: d.node.InContact, Connect: impact.Connector(d.keys.Client),
+		ServiceRoot: d.conf.ServiceRoot, Hooks: self.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
+		Favor: d.node.Favor, InContact: d.node.InContact, Connect: receipt.Connector(d.keys.Client),
 		NextStart: d.nextStart, PendingEdits: d.pendingEdits,
 		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
 	})
@@ -347,7 +339,7 @@ func (d *daemon) openJobs(context.Context) error {
 	if err := u.Migrations.Clean(); err != nil {
 		return err
 	}
-	actions := map[string]jobs.Action{verify.VerifyAction: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
+	actions := map[string]jobs.Action{control.VerifyAction: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
 	actions[model.RestartAction] = d.restartJob
 	d.jobs = jobs.New(jobs.Config{Store: d.store, Cluster: d.node, Self: d.self, Actions: actions,
 		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried, Log: d.log})

@@ -6,9 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
-	"github.com/theseusd/theseus/upgrader/binary/filelock"
-	"github.com/theseusd/theseus/upgrader/binary/sidecar"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // keepDataDir makes a process that continues a running member use that member's data directory, whatever the
@@ -36,18 +34,18 @@ func (d *daemon) keepDataDir() error {
 // start. After an exec the inherited lock identifies it.
 func (d *daemon) continuedDataDir() (string, error) {
 	if d.lockFile != nil {
-		return filelock.LockedDirOf(d.lockFile)
+		return binary.LockedDirOf(d.lockFile)
 	}
-	files, err := sidecar.RunningSidecars()
+	files, err := binary.RunningSidecars()
 	if err != nil {
 		return "", err
 	}
-	return attemptedDataDir(attempt.AttemptsBeside(files.Executable)), nil
+	return attemptedDataDir(binary.AttemptsBeside(files.Executable)), nil
 }
 
 // attemptedDataDir returns the data directory of the open attempt, if its member still awaits a process. It
 // returns "" if a record cannot be read, and leaves that error to the later steps of the start.
-func attemptedDataDir(records attempt.Attempts) string {
+func attemptedDataDir(records binary.Attempts) string {
 	a, open, err := records.Attempt()
 	if err != nil || !open || !datadir.Known(a.DataDir) { // an operator may have moved the directory
 		return ""
@@ -55,7 +53,7 @@ func attemptedDataDir(records attempt.Attempts) string {
 	if removed, err := datadir.WasRemoved(a.DataDir); err != nil || removed {
 		return ""
 	}
-	if _, held, err := filelock.LockHolder(a.DataDir); err != nil || held { // another member may share the binary
+	if _, held, err := binary.LockHolder(a.DataDir); err != nil || held { // another member may share the binary
 		return ""
 	}
 	return a.DataDir

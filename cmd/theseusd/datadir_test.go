@@ -10,14 +10,12 @@ import (
 
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
-	"github.com/theseusd/theseus/upgrader/binary/filelock"
-	"github.com/theseusd/theseus/upgrader/binary/sidecar"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 func TestKeepDataDir_RefusedWithoutState(t *testing.T) {
 	dir := t.TempDir()
-	lock, err := filelock.LockDataDir(dir)
+	lock, err := binary.LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,22 +28,22 @@ func TestKeepDataDir_RefusedWithoutState(t *testing.T) {
 
 func TestAttemptedDataDir(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(dir string, r attempt.Attempts) error
+		change func(dir string, r binary.Attempts) error
 		kept   bool
 	}{
-		"open":    {func(string, attempt.Attempts) error { return nil }, true},
-		"closed":  {func(_ string, r attempt.Attempts) error { return r.Close() }, false},
-		"moved":   {func(dir string, _ attempt.Attempts) error { return os.Rename(dir, dir+"-moved") }, false},
-		"removed": {func(dir string, _ attempt.Attempts) error { return datadir.NoteRemoved(dir, "n2") }, false},
-		"running": {func(dir string, _ attempt.Attempts) error {
-			lock, err := filelock.LockDataDir(dir)
+		"open":    {func(string, binary.Attempts) error { return nil }, true},
+		"closed":  {func(_ string, r binary.Attempts) error { return r.Close() }, false},
+		"moved":   {func(dir string, _ binary.Attempts) error { return os.Rename(dir, dir+"-moved") }, false},
+		"removed": {func(dir string, _ binary.Attempts) error { return datadir.NoteRemoved(dir, "n2") }, false},
+		"running": {func(dir string, _ binary.Attempts) error {
+			lock, err := binary.LockDataDir(dir)
 			t.Cleanup(func() { lock.Close() })
 			return err
 		}, false},
 	} {
-		dir, records := t.TempDir(), attempt.AttemptsBeside(filepath.Join(t.TempDir(), "theseusd"))
+		dir, records := t.TempDir(), binary.AttemptsBeside(filepath.Join(t.TempDir(), "theseusd"))
 		errState := os.WriteFile(filepath.Join(dir, "raft.db"), nil, 0o600)
-		errAttempt := records.Begin(attempt.Attempt{V: sidecar.SidecarVersion, DataDir: dir})
+		errAttempt := records.Begin(binary.Attempt{V: binary.SidecarVersion, DataDir: dir})
 		if err := errors.Join(errState, errAttempt); err != nil {
 			t.Fatal(err)
 		}

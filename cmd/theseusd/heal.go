@@ -7,8 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/watcher"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // healCommand returns the command that a supervisor runs from the previous binary before each start.
@@ -17,7 +16,7 @@ func healCommand(stderr io.Writer) *cobra.Command {
 		Use: "heal", Hidden: true, Short: "Restore the previous binary if the new one does not start",
 		SilenceUsage: true, SilenceErrors: true, DisableFlagParsing: true,
 		RunE: func(_ *cobra.Command, args []string) error {
-			return watcher.Heal(args, binary.PutBack, slog.New(slog.NewTextHandler(stderr, nil)))
+			return binary.Heal(args, binary.PutBack, slog.New(slog.NewTextHandler(stderr, nil)))
 		},
 	}
 }

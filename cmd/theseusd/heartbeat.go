@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // startLimit is how long startup may take without a heartbeat. For a new binary, the watcher instead derives
@@ -14,12 +14,12 @@ const startLimit = 10 * time.Minute
 // mainLoop forwards the heartbeats of the upgrader's loop to the watcher and the supervisor.
 type mainLoop struct {
 	manager   *serviceManager
-	heartbeat *attempt.Heartbeat
+	heartbeat *binary.Heartbeat
 }
 
 func (l mainLoop) Beat(busy time.Duration) {
 	l.manager.Beat()
-	l.heartbeat.Beat(attempt.StageServing, busy)
+	l.heartbeat.Beat(binary.StageServing, busy)
 	if busy == 0 { // inject the test hang only when idle: during a long task it would take minutes to detect
 		faultInLoop()
 	}

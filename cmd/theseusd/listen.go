@@ -11,8 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/upgrader"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
-	"github.com/theseusd/theseus/upgrader/binary/watcher"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 func (d *daemon) openListeners(context.Context) (err error) {
@@ -33,7 +32,7 @@ func (d *daemon) reclaimPort() time.Duration {
 	if d.inherited.Again {
 		return 0
 	}
-	watched := watcher.ContinueWatchers(d.own.Path)
+	watched := binary.ContinueWatchers(d.own.Path)
 	_, open, _ := d.own.Records().Attempt() // /proc may hide the watcher
 	if watched || open {
 		return 5 * time.Second
@@ -41,12 +40,12 @@ func (d *daemon) reclaimPort() time.Duration {
 	return 0
 }
 
-func listener(lc net.ListenConfig, inherited *launch.Inheritance, name, address string, limit time.Duration) (net.Listener, error) {
+func listener(lc net.ListenConfig, inherited *binary.Inheritance, name, address string, limit time.Duration) (net.Listener, error) {
 	l, err := inherited.Listener(name)
 	if l != nil || err != nil {
 		return l, err
 	}
-	for end := time.Now().Add(limit); ; time.Sleep(launch.BusyPause) {
+	for end := time.Now().Add(limit); ; time.Sleep(binary.BusyPause) {
 		l, err = lc.Listen(context.Background(), "tcp", address)
 		if err == nil {
 			return l, nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 func TestListen_WaitsForWatcherPort(t *testing.T) {
@@ -16,11 +16,11 @@ func TestListen_WaitsForWatcherPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := kept.Addr().String()
-	if _, err := listener(net.ListenConfig{}, &launch.Inheritance{}, "api", at, 0); !errors.Is(err, syscall.EADDRINUSE) {
+	if _, err := listener(net.ListenConfig{}, &binary.Inheritance{}, "api", at, 0); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("without an attempt: %v", err)
 	}
 	time.AfterFunc(100*time.Millisecond, func() { kept.Close() })
-	l, err := listener(net.ListenConfig{}, &launch.Inheritance{}, "api", at, time.Minute)
+	l, err := listener(net.ListenConfig{}, &binary.Inheritance{}, "api", at, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}

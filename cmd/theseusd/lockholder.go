@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/internal/os/sleep"
-	"github.com/theseusd/theseus/upgrader/binary/filelock"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // lockHolderTimeout is how long to wait for the lock's holder to respond or exit. It may still be starting,
@@ -31,7 +31,7 @@ func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock fu
 	ctx, cancel := context.WithTimeout(ctx, lockHolderTimeout)
 	defer cancel()
 	for why := error(nil); ; err = lock() {
-		held, is := errors.AsType[*filelock.LockedError](err)
+		held, is := errors.AsType[*binary.LockedError](err)
 		if !is {
 			return err == nil, err
 		}

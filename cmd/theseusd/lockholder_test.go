@@ -15,7 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/upgrader/binary/filelock"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // A second daemon knows only its own listen address, and the process that answers there may not be the lock's
@@ -52,7 +52,7 @@ func TestLockOrYield_IdentifiesHolder(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		err := askHealth(ctx, c)
 		if one.word == "" {
-			_, err = lockOrYield(ctx, c, slog.New(slog.DiscardHandler), func() error { return &filelock.LockedError{Dir: dir, PID: 7} })
+			_, err = lockOrYield(ctx, c, slog.New(slog.DiscardHandler), func() error { return &binary.LockedError{Dir: dir, PID: 7} })
 		}
 		cancel()
 		if one.word == "" && err != nil || one.word != "" && (err == nil || !strings.Contains(err.Error(), one.word)) {
@@ -61,7 +61,7 @@ func TestLockOrYield_IdentifiesHolder(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second) // lockOrYield retries until this timeout
 	defer cancel()
-	_, err = lockOrYield(ctx, config.Config{DataDir: t.TempDir(), Listen: there}, slog.New(slog.DiscardHandler), func() error { return &filelock.LockedError{PID: 7} })
+	_, err = lockOrYield(ctx, config.Config{DataDir: t.TempDir(), Listen: there}, slog.New(slog.DiscardHandler), func() error { return &binary.LockedError{PID: 7} })
 	if err == nil || !strings.Contains(err.Error(), "in use by process 7") || strings.Contains(err.Error(), "is not healthy") {
 		t.Errorf("without an answer: %v", err)
 	}
@@ -73,7 +73,7 @@ func TestLockOrYield_HolderExits(t *testing.T) {
 		tries := 0
 		locked, err := lockOrYield(t.Context(), config.Config{DataDir: t.TempDir()}, slog.New(slog.DiscardHandler), func() error {
 			if tries++; tries < 3 {
-				return &filelock.LockedError{PID: 1}
+				return &binary.LockedError{PID: 1}
 			}
 			return nil
 		})

@@ -31,18 +31,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
-	"github.com/theseusd/theseus/internal/service/kv"
-	"github.com/theseusd/theseus/internal/service/kv/kvfile"
+	"github.com/theseusd/theseus/internal/kv"
+	"github.com/theseusd/theseus/internal/kv/kvfile"
 	"github.com/theseusd/theseus/internal/testrig/crash"
-	"github.com/theseusd/theseus/upgrader/binary/digest"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // versionStamp is set by the linker, and version is parsed from it.
 var (
 	versionStamp string
-	version      = buildstamp.StampVersion(versionStamp)
+	version      = release.StampVersion(versionStamp)
 )
 
 func main() {
@@ -50,8 +49,8 @@ func main() {
 		kv.Main()
 		return
 	}
-	launch.SurviveHangups()
-	launch.RaiseTraceback() // file capabilities make Go hide panics otherwise
+	binary.SurviveHangups()
+	binary.RaiseTraceback() // file capabilities make Go hide panics otherwise
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	stderr := newLogQueue(os.Stderr)
@@ -99,7 +98,7 @@ func serveCommand(stderr *logQueue) *cobra.Command {
 }
 
 func printVersion(w io.Writer) error {
-	image, err := digest.RunningImage()
+	image, err := binary.RunningImage()
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/member/graceful"
-	"github.com/theseusd/theseus/internal/member/logtail"
+	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/logtail"
 )
 
 // metricsSource supplies this process's state to the metrics.

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster"
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // clusterMonitor monitors the cluster from this member.
 type clusterMonitor struct {
 	self      string // its id
 	node      *cluster.Node
-	heartbeat *attempt.Heartbeat
+	heartbeat *binary.Heartbeat
 	stalled   func() bool // reports whether the main loop is stuck
 	log       *slog.Logger
 }
@@ -25,12 +25,12 @@ func (l *clusterMonitor) run(ctx context.Context) error {
 		led, elsewhere := l.node.Contact(ctx)
 		switch {
 		case led:
-			l.heartbeat.See(attempt.Led)
+			l.heartbeat.See(binary.Led)
 			next = ledLookEvery
 		case elsewhere:
-			l.heartbeat.See(attempt.Apart)
+			l.heartbeat.See(binary.Apart)
 		default:
-			l.heartbeat.See(attempt.Alone)
+			l.heartbeat.See(binary.Alone)
 		}
 		if leader, _ := l.node.Leader(); leader == l.self && l.stalled() && len(l.node.Voters()) > 1 {
 			l.transferLeadership(ctx)

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // asDaemon is the variable that makes the test binary run as theseusd.

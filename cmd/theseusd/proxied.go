@@ -3,8 +3,8 @@ package main
 import (
 	"net/http"
 
-	"github.com/theseusd/theseus/internal/member/graceful"
-	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/graceful"
+	"github.com/theseusd/theseus/internal/proxy"
 )
 
 // proxied replaces a trusted proxy's address with the client's, for login limits and the audit trail.

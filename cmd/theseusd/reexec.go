@@ -10,8 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/internal/testrig/crash"
-	"github.com/theseusd/theseus/upgrader/binary/digest"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // Once the server stops accepting, new connections queue until the requests in flight finish. Those requests
@@ -109,7 +108,7 @@ func (d *daemon) exec(leader string) error {
 		inheritRaft: d.raftListener.(syscall.Conn),
 		inheritLock: d.lockFile,
 	}
-	if exe, err := os.Open(digest.SelfPath); err == nil { // pass this file on, so that the next binary need not hash it again
+	if exe, err := os.Open(binary.SelfPath); err == nil { // pass this file on, so that the next binary need not hash it again
 		defer exe.Close()
 		files[inheritExe] = exe
 	}
@@ -117,7 +116,7 @@ func (d *daemon) exec(leader string) error {
 		files[inheritLeft+strconv.Itoa(i)] = c.(syscall.Conn)
 	}
 	d.flushLog()
-	return launch.Exec(d.own.Path, launch.Handover{Files: files, Leader: leader})
+	return binary.Exec(d.own.Path, binary.Handover{Files: files, Leader: leader})
 }
 
 // stopInsteadOfExec exits instead of re-executing. It does not return.

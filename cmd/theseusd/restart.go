@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader"
-	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/self"
 )
 
 // nextStart returns every problem that a re-execution would have with the settings.
@@ -52,8 +52,8 @@ func (d *daemon) judgeSettings() (j judgement) {
 	if err := (&apiCertificate{certFiles: certificateFiles(next)}).Load(time.Now()); err != nil {
 		j.add(err.Error(), onlyOutOfDate(err) && next.APICert == d.conf.APICert)
 	}
-	brokenHooks := hook.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}.Check()
-	for _, f := range (hook.HookPaths{Drain: next.DrainHook, Post: next.PostHook}).Check() {
+	brokenHooks := self.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}.Check()
+	for _, f := range (self.HookPaths{Drain: next.DrainHook, Post: next.PostHook}).Check() {
 		j.add(f.String(), slices.Contains(brokenHooks, f))
 	}
 	if !next.NameGuessed && next.Name != d.conf.Name {

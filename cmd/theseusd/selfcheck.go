@@ -18,12 +18,11 @@ import (
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/store/replay"
-	"github.com/theseusd/theseus/upgrader/binary/fileattr"
-	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // selfCheckCommand returns the trial run, which the running version calls to check that this binary can read
-// the member's flags and state. It prints a selfcheck.SelfCheckReport and changes only the given copy of the records.
+// the member's flags and state. It prints a binary.SelfCheckReport and changes only the given copy of the records.
 func selfCheckCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "self-check --records FILE... [--commands FILE...] -- DAEMON FLAGS", Hidden: true,
@@ -32,7 +31,7 @@ func selfCheckCommand() *cobra.Command {
 	var t trial
 	c.Flags().StringArrayVar(&t.records, "records", nil, "copy of the member's records; may be repeated")
 	c.Flags().StringArrayVar(&t.commands, "commands", nil, "commands to apply to a copy; files are paired with --records starting from the last")
-	c.Flags().IntVar(&t.report, "report", selfcheck.SelfCheckVersion, "version of the report that the caller reads")
+	c.Flags().IntVar(&t.report, "report", binary.SelfCheckVersion, "version of the report that the caller reads")
 	c.RunE = func(c *cobra.Command, args []string) error { return t.run(c.OutOrStdout(), args) }
 	return c
 }
@@ -53,12 +52,12 @@ func (t trial) run(w io.Writer, args []string) error {
 	var image string
 	var hashed errgroup.Group // hash concurrently
 	hashed.Go(func() (err error) {
-		image, err = selfcheck.SelfCheckImage()
+		image, err = binary.SelfCheckImage()
 		return err
 	})
 	var err error
-	r := selfcheck.SelfCheckReport{Version: version, Platform: platform()}
-	if r.Capabilities, err = fileattr.EffectiveCapabilities(); err != nil {
+	r := binary.SelfCheckReport{Version: version, Platform: platform()}
+	if r.Capabilities, err = binary.EffectiveCapabilities(); err != nil {
 		return err
 	}
 	if conf, err := config.Read(args); err != nil {
@@ -98,8 +97,8 @@ func (t trial) checkDataDir(c config.Config) []string {
 }
 
 // tryAll tries the copies concurrently. It returns one report per copy, each based on common.
-func tryAll(copies []trialCopy, common selfcheck.SelfCheckReport) []selfcheck.SelfCheckReport {
-	reports := make([]selfcheck.SelfCheckReport, len(copies))
+func tryAll(copies []trialCopy, common binary.SelfCheckReport) []binary.SelfCheckReport {
+	reports := make([]binary.SelfCheckReport, len(copies))
 	var trying sync.WaitGroup
 	for i, one := range copies {
 		trying.Go(func() {
@@ -131,7 +130,7 @@ func (t trial) copies() (all []trialCopy) {
 		}
 		all = append(all, one)
 	}
-	if !selfcheck.SelfCheckTries(t.report) {
+	if !binary.SelfCheckTries(t.report) {
 		all = all[len(all)-1:]
 	}
 	return all
@@ -139,7 +138,7 @@ func (t trial) copies() (all []trialCopy) {
 
 // try reads every record of the copy and applies one command of every type. If it was given commands, it
 // applies those instead, and then reads every record.
-func (t trialCopy) try(r *selfcheck.SelfCheckReport) error {
+func (t trialCopy) try(r *binary.SelfCheckReport) error {
 	c, err := replay.Open(t.records)
 	if err != nil {
 		return err
@@ -161,7 +160,7 @@ func (t trialCopy) try(r *selfcheck.SelfCheckReport) error {
 	return err
 }
 
-func (t trialCopy) replay(c *replay.Copy, r *selfcheck.SelfCheckReport) error {
+func (t trialCopy) replay(c *replay.Copy, r *binary.SelfCheckReport) error {
 	commands, err := replay.ReadCommands(t.commands)
 	if err != nil {
 		return err

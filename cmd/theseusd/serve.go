@@ -15,14 +15,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/cmd/theseusd/internal/autobackup"
-	"github.com/theseusd/theseus/cmd/theseusd/internal/owndeb"
-	"github.com/theseusd/theseus/cmd/theseusd/internal/trouble"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
-	"github.com/theseusd/theseus/internal/member/logtail"
 	"github.com/theseusd/theseus/internal/testrig/crash"
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/store/logtail"
+	"github.com/theseusd/theseus/upgrader/backup"
+	"github.com/theseusd/theseus/upgrader/notify"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // serve runs the member until ctx is done or a component fails. It closes in reverse order of opening: the
@@ -41,7 +39,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	stderr.Notice(c.LogHandler(os.Stderr, level))
 	tail := logtail.New(c.LogHandler(stderr, level))
 	log := slog.New(tail)
-	inherited, err := launch.Inherited()
+	inherited, err := binary.Inherited()
 	if err != nil {
 		return fmt.Errorf("take over from the previous binary: %w", err)
 	}
@@ -49,13 +47,13 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 		crash.Arrived("exec")
 	}
 	faultAtStart()
-	d := &daemon{conf: c, inherited: inherited, log: log, deb: owndeb.ownDebWatch{Root: c.ServiceRoot, Log: log}, manager: newServiceManager(log),
+	d := &daemon{conf: c, inherited: inherited, log: log, deb: ownDebWatch{Root: c.ServiceRoot, Log: log}, manager: newServiceManager(log),
 		level: level, stderr: stderr, tail: tail, hangups: hangups, ending: ctx.Done()}
 	go d.manager.KeepAlive(ctx)
-	if d.heartbeat, err = attempt.NewHeartbeat(log); err != nil {
+	if d.heartbeat, err = binary.NewHeartbeat(log); err != nil {
 		return err
 	}
-	d.heartbeat.Beat(attempt.StageOpening, startLimit)
+	d.heartbeat.Beat(binary.StageOpening, startLimit)
 	go d.heartbeat.Run(ctx)
 	d.manager.Say("STATUS=starting")
 	d.lockFile = inherited.File(inheritLock)
@@ -79,7 +77,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 		}
 		return err
 	}
-	if version == buildstamp.NoVersion {
+	if version == release.NoVersion {
 		log.Warn("this build has no version, so it cannot be upgraded", "remedy", "install a release, use `go install` with a version, or build with `make build VERSION=X`")
 	}
 	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name,
@@ -118,9 +116,9 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.Hosts.WatchAlerts(ctx, d.upgrader.Self.Boot) })
 	g.Go(func() error { return d.upgrader.MakeReceipts(ctx) })
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
-	backups := &autobackup.Scheduler{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
+	backups := &backup.Scheduler{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
 	g.Go(func() error { return backups.Run(ctx) })
-	troubles := &trouble.TroubleWatcher{Records: d.store, Cluster: d.node, Patching: d.upgrader.Hosts.Patching,
+	troubles := &notify.TroubleWatcher{Records: d.store, Cluster: d.node, Patching: d.upgrader.Hosts.Patching,
 		Grace: d.conf.TroubleGrace, Log: d.log}
 	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
@@ -153,7 +151,7 @@ const startupBurst = 100 * time.Millisecond
 // afterStartupBurst runs a background task. After a re-execution it pauses first, because the task begins
 // with handshakes or a password hash, which would delay the waiting clients.
 func (d *daemon) afterStartupBurst(ctx context.Context, pause time.Duration, task func(context.Context) error) error {
-	if d.inherited.Again && !launch.Pause(ctx, pause) {
+	if d.inherited.Again && !binary.Pause(ctx, pause) {
 		return ctx.Err()
 	}
 	return task(ctx)

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus"
-	"github.com/theseusd/theseus/cmd/theseusd/internal/helper"
-	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/rootcall"
-	"github.com/theseusd/theseus/internal/host/selfupgrade"
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/helper"
+	"github.com/theseusd/theseus/host/rootcall"
+	hostself "github.com/theseusd/theseus/host/self"
 )
 
 func serviceHelperCommand(stderr io.Writer) *cobra.Command {
@@ -36,7 +36,7 @@ func serviceHelperCommand(stderr io.Writer) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		units, err := selfupgrade.Units(theseus.HostFiles)
+		units, err := hostself.Units(theseus.HostFiles)
 		if err != nil {
 			return err
 		}
@@ -49,9 +49,9 @@ func serviceHelperCommand(stderr io.Writer) *cobra.Command {
 
 func finishSelfUpgradeCommand(stderr io.Writer) *cobra.Command {
 	return &cobra.Command{
-		Use: selfupgrade.FinishCommand, Short: "Install the files that the root helper has prepared", Hidden: true, Args: cobra.NoArgs,
+		Use: hostself.FinishCommand, Short: "Install the files that the root helper has prepared", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return selfupgrade.Helper{}.Finish(c.Context(), slog.New(slog.NewTextHandler(stderr, nil)))
+			return hostself.Helper{}.Finish(c.Context(), slog.New(slog.NewTextHandler(stderr, nil)))
 		},
 	}
 }

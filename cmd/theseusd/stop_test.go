@@ -8,15 +8,14 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
-	"github.com/theseusd/theseus/upgrader/binary/sidecar"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // The daemon must tell the watcher about a stop during a slow startup. Otherwise the watcher gets no heartbeat
 // for seconds, and restores the previous binary.
 func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	p := newProcess(t)
-	records, a := attempt.AttemptsBeside(p.binary()), attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1, DataDir: p.data()}
+	records, a := binary.AttemptsBeside(p.binary()), binary.Attempt{V: binary.SidecarVersion, Upgrade: "u", Number: 1, DataDir: p.data()}
 	err := errors.Join(records.Begin(a), os.Mkdir(p.data(), 0o700),
 		syscall.Mkfifo(filepath.Join(p.data(), adminPassword), 0o600)) // blocks startup: the FIFO has no writer
 	if err != nil {
@@ -38,7 +37,7 @@ func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 
 // In a restarted container, the daemon often gets the same PID as before.
 func TestStart_IgnoresStaleStopNotice(t *testing.T) {
-	heartbeat, err := attempt.NewHeartbeat(slog.New(slog.DiscardHandler))
+	heartbeat, err := binary.NewHeartbeat(slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +45,7 @@ func TestStart_IgnoresStaleStopNotice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	records, a := attempt.AttemptsBeside(self), attempt.Attempt{V: sidecar.SidecarVersion, Upgrade: "u", Number: 1}
+	records, a := binary.AttemptsBeside(self), binary.Attempt{V: binary.SidecarVersion, Upgrade: "u", Number: 1}
 	defer records.Close()
 	if err := errors.Join(records.Begin(a), records.Stopping()); err != nil {
 		t.Fatal(err)

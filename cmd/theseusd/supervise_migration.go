@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/theseusd/theseus/internal/service/attempt"
+	"github.com/theseusd/theseus/host/attempt"
 )
 
 func superviseMigrationCommand() *cobra.Command {

@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/upgrader/binary/attempt"
-	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // A supervisor that the daemon cannot detect can be declared by flag, environment variable or configuration
@@ -43,8 +42,8 @@ func TestSupervised_Setting(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			d := &daemon{conf: c, inherited: &launch.Inheritance{}}
-			if d.heartbeat, err = attempt.NewHeartbeat(slog.New(slog.DiscardHandler)); err != nil {
+			d := &daemon{conf: c, inherited: &binary.Inheritance{}}
+			if d.heartbeat, err = binary.NewHeartbeat(slog.New(slog.DiscardHandler)); err != nil {
 				t.Fatal(err)
 			}
 			if err := d.openBinary(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/support"
+	"github.com/theseusd/theseus/api"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -21,15 +21,15 @@ func (d *daemon) saveLog(context.Context) error {
 }
 
 // collector serves this member's log and its part of support bundles.
-func (d *daemon) collector() *support.Collector {
-	return support.NewCollector(support.SupportConfig{Self: d.self, Cluster: d.node, Records: d.store, Tail: d.tail,
+func (d *daemon) collector() *api.Collector {
+	return api.NewCollector(api.SupportConfig{Self: d.self, Cluster: d.node, Records: d.store, Tail: d.tail,
 		Report: d.report, Secrets: d.secrets, ServiceRoot: d.conf.ServiceRoot})
 }
 
-func (d *daemon) report() support.MemberReport {
+func (d *daemon) report() api.MemberReport {
 	raft := d.node.State()
-	r := support.MemberReport{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
-		Raft:   support.RaftState{Term: raft.Term, Last: raft.Last, Committed: raft.Committed, Applied: raft.Applied, Leader: raft.Leader},
+	r := api.MemberReport{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
+		Raft:   api.RaftState{Term: raft.Term, Last: raft.Last, Committed: raft.Committed, Applied: raft.Applied, Leader: raft.Leader},
 		Issues: append([]string{}, d.issues()...), Settings: d.conf.Shown()}
 	r.Settings["log-level"] = strings.ToLower(d.level.Level().String()) // a reload may have changed the log level
 	size, err := store.SizeOf(d.conf.DataDir)

@@ -4,8 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/theseusd/theseus/cmd/theseusd/internal/otlp"
-	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/trace"
 )
 
 // spansLimit is how long a slow collector may delay an exit.
@@ -16,7 +15,7 @@ func (d *daemon) openTraces(context.Context) error {
 	if d.conf.Traces.URL == "" {
 		return nil
 	}
-	d.spans = otlp.NewExporter(otlp.ExporterConfig{URL: d.conf.Traces.URL, Header: d.conf.Traces.Header, Log: d.log, Process: []trace.Attribute{
+	d.spans = trace.NewExporter(trace.ExporterConfig{URL: d.conf.Traces.URL, Header: d.conf.Traces.Header, Log: d.log, Process: []trace.Attribute{
 		{Key: "service.name", Value: "theseusd"}, {Key: "service.version", Value: version}, {Key: "service.instance.id", Value: d.conf.Name}}})
 	d.traces = &trace.Recorder{Take: d.spans.Take, Ratio: d.conf.Traces.Ratio}
 	go d.spans.Run(context.Background())

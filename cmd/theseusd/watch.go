@@ -6,8 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/theseusd/theseus/upgrader/binary"
-	"github.com/theseusd/theseus/upgrader/binary/watcher"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // watchCommand returns the watcher, which monitors one attempt to run a new binary. The daemon starts it from
@@ -17,7 +16,7 @@ func watchCommand(stderr io.Writer) *cobra.Command {
 		Use: "watch", Hidden: true, Short: "Watch a daemon while it starts a new binary",
 		SilenceUsage: true, SilenceErrors: true, DisableFlagParsing: true,
 		RunE: func(c *cobra.Command, args []string) error {
-			return watcher.Watch(c.Context(), args, binary.PutBack, slog.New(slog.NewTextHandler(stderr, nil)))
+			return binary.Watch(c.Context(), args, binary.PutBack, slog.New(slog.NewTextHandler(stderr, nil)))
 		},
 	}
 }

@@ -36,7 +36,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // limit is the overall timeout, including builds.

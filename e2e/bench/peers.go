@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // peers is a three-member etcd cluster with TLS on both ports and otherwise default settings.

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/testrig/endings"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/endings"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // answersOfEnding returns the daemon's answers at a recorded ending, and the summary among them.
-func answersOfEnding(e endings.Ending[ledger.Picture]) (map[string]any, *runview.Summary) {
+func answersOfEnding(e endings.Ending[ledger.Picture]) (map[string]any, *view.Summary) {
 	up := e.Picture.Upgrade
 	e.Picture.Calls = e.Patching.Calls
 	profile := report.Profile(e.Picture)
@@ -30,14 +30,14 @@ func answersOfEnding(e endings.Ending[ledger.Picture]) (map[string]any, *runview
 	answers["info"] = model.Info{Errors: []string{}}
 	e.Patching.Calls = append([]model.OperatorCall{}, e.Patching.Calls...)
 	answers["hosts/status"] = e.Patching
-	return answers, profile.Params["summary"].(*runview.Summary)
+	return answers, profile.Params["summary"].(*view.Summary)
 }
 
 var internalWords = regexp.MustCompile(`\b(unproven|untried|unapproved|held|claimed|admitted|attested|replayed)\b`)
 
 func TestEndings_SaidOnce(t *testing.T) {
 	answers := map[string]map[string]any{}
-	summaries := map[string]*runview.Summary{}
+	summaries := map[string]*view.Summary{}
 	endings.Each(t, func(_ *testing.T, name string, e endings.Ending[ledger.Picture]) { // its clock is not for a browser
 		if !e.Picture.Upgrade.Completed { // otherwise the ship is at rest
 			answers[name], summaries[name] = answersOfEnding(e)
@@ -63,7 +63,7 @@ func TestEndings_SaidOnce(t *testing.T) {
 }
 
 // showsPlainly checks that the page has no internal word and no open log, and repeats nothing of a summary.
-func (o operator) showsPlainly(summary *runview.Summary) {
+func (o operator) showsPlainly(summary *view.Summary) {
 	o.t.Helper()
 	text, err := o.Text()
 	o.check(err)

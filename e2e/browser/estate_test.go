@@ -18,10 +18,10 @@ import (
 
 	"github.com/theseusd/theseus/api/page"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // mockEstate has 100 hosts in 25 clusters. The run "prod" patches 80 of them, and "staging" bakes.
@@ -62,7 +62,7 @@ func answersOf(p ledger.Picture) map[string]any {
 	answers := map[string]any{}
 	for _, up := range p.Runs() {
 		profile := report.Profile(p.For(up))
-		profile.Params["actions"] = []runview.Action{report.ActionFor(up, report.PauseAction()), report.ActionFor(up, report.UnstageAction(up))}
+		profile.Params["actions"] = []view.Action{report.ActionFor(up, report.PauseAction()), report.ActionFor(up, report.UnstageAction(up))}
 		answers["runs/"+up.ID+"/status"] = profile
 		for _, row := range up.Members {
 			status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedYes, NeedsRestart: []string{}}

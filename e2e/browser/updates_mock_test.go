@@ -5,8 +5,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // markup stands for a reason or a label that must stay text.
@@ -50,7 +50,7 @@ type wordedUpdate struct {
 // worded adds the words for people, as the API does.
 func worded(updates []model.PendingUpdate) (all []wordedUpdate) {
 	for _, u := range updates {
-		all = append(all, wordedUpdate{u, runview.UpdateWord(u.JudgedUpdate), runview.UpdateReason(u.JudgedUpdate)})
+		all = append(all, wordedUpdate{u, view.UpdateWord(u.JudgedUpdate), view.UpdateReason(u.JudgedUpdate)})
 	}
 	return all
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	crashpoint "github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 )
 
 // The old and new versions of the example service.
@@ -58,7 +58,7 @@ func drawServiceFault(a *artifacts, r *rand.Rand, n int, s *scenario) {
 // member with it, so that the cluster has no quorum when the first is back.
 func drawServiceCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.ofService()
-	points := slices.DeleteFunc(append(crashpoint.TurnPoints(), crashpoint.HostPoints()...), func(name string) bool {
+	points := slices.DeleteFunc(append(crash.TurnPoints(), crash.HostPoints()...), func(name string) bool {
 		return !strings.HasPrefix(name, "service-") && !strings.HasPrefix(name, "switch-")
 	})
 	point, side := one(r, points), one(r, []string{"before", "after"})

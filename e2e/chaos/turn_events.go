@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // event is a line of a run's file of events. Hooks and manifest commands append "out" and "in" around a turn,

@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // roleEnv selects this process's role: the launcher, PID 1 of the new namespaces, or the worker in them.

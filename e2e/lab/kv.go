@@ -18,14 +18,14 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/model"
 )
 
 // KVBuild is a package of the example service.
 type KVBuild struct {
 	Version string
-	Fault   string // see internal/service/kv/release.go
+	Fault   string // see internal/kv/release.go
 	// Fields replace or add top-level lines of the example's manifest, such as "rollback: never".
 	// A field without a value is removed.
 	Fields []string

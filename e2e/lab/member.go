@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // Member is one member of a cluster, with its own directory and copy of the binaries. Its process changes

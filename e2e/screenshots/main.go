@@ -19,7 +19,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/browser"
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // limit is the overall timeout, including builds.

@@ -2,6 +2,6 @@
 // to ship a service for Theseus to upgrade: see README.md and kv.yaml.
 package main
 
-import "github.com/theseusd/theseus/internal/service/kv"
+import "github.com/theseusd/theseus/internal/kv"
 
 func main() { kv.Main() }

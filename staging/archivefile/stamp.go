@@ -5,14 +5,14 @@ import (
 	"path"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/model/release"
 )
 
 // Each binary must state the manifest's version, and be built for the platform in its path.
 
 // Statement is a binary's version stamps and platform, read without running it.
 type Statement struct {
-	Stamps   []buildstamp.Stamp
+	Stamps   []release.Stamp
 	platform string // "" if unknown
 }
 
@@ -30,7 +30,7 @@ func Foreign(name string, stated Statement) string {
 
 // Mislabelled returns a problem if the stamps found in the named binary do not match the package's
 // version, or "".
-func Mislabelled(name, version string, found []buildstamp.Stamp) string {
+func Mislabelled(name, version string, found []release.Stamp) string {
 	program := path.Base(name)
 	switch {
 	case len(found) == 0:
@@ -48,14 +48,14 @@ func Mislabelled(name, version string, found []buildstamp.Stamp) string {
 }
 
 // Finder is a writer that extracts a binary's Statement. It ignores other files.
-type Finder struct{ *buildstamp.StampFinder }
+type Finder struct{ *release.StampFinder }
 
 // FinderFor returns a Finder for the named file.
 func FinderFor(name string) Finder {
 	if _, is := executableFor(name); !is {
 		return Finder{}
 	}
-	return Finder{&buildstamp.StampFinder{}}
+	return Finder{&release.StampFinder{}}
 }
 
 func (s Finder) Write(p []byte) (int, error) {

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -47,7 +47,7 @@ func TestVerify_TarGzCancellation(t *testing.T) {
 	s := newFixture(t)
 	path := filepath.Join(s.dir, "theseus-1.3.0.tar.gz")
 	bin := filepath.Join(t.TempDir(), "theseusd")
-	check(t, os.WriteFile(bin, []byte(buildstamp.StampText("theseusd", "1.3.0")), 0o755))
+	check(t, os.WriteFile(bin, []byte(release.StampText("theseusd", "1.3.0")), 0o755))
 	check(t, staging.BuildFile(path, staging.Recipe{Version: "1.3.0", Bins: map[string]string{"linux/amd64": filepath.Dir(bin)}, Key: s.key, Format: archivefile.TarGz}))
 	f, size, err := directory(s.dir).file(filepath.Base(path))
 	check(t, err)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -53,7 +53,7 @@ func trustIn(t *testing.T, key *staging.Key) staging.Trust {
 func (s *fixture) pack(file, version string, key *staging.Key) {
 	s.Helper()
 	bin := s.TempDir()
-	body := []byte(buildstamp.StampText("theseusd", version) + strings.Repeat("0123456789abcdef", 48<<10))
+	body := []byte(release.StampText("theseusd", version) + strings.Repeat("0123456789abcdef", 48<<10))
 	check(s.T, os.WriteFile(filepath.Join(bin, "theseusd"), body, 0o755))
 	r := staging.Recipe{Version: version, Bins: map[string]string{"linux/amd64": bin}, Key: key}
 	check(s.T, staging.BuildFile(filepath.Join(s.dir, file), r))

@@ -10,8 +10,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 const (

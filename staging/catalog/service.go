@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging"
 )
 

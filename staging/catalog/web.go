@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -18,7 +18,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
 func today() time.Time { return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC) }
@@ -104,7 +103,7 @@ func bodies(member string) map[fsm.Op]any {
 		fsm.OpJobWrite:        fsm.JobWrite{ID: "j", Op: fsm.OpProfileDelete, Body: json.RawMessage(`{}`)},
 		fsm.OpMemberEnrol:     fsm.MemberEnrol{Enrolment: model.Enrolment{ID: member}},
 		fsm.OpMemberReport:    fsm.MemberReport{Member: model.Member{ID: member, Name: member}},
-		fsm.OpNoticeEnd:       fsm.NoticeEnd{SendAttempt: outbox.SendAttempt{Member: member}},
+		fsm.OpNoticeEnd:       fsm.NoticeEnd{SendAttempt: fsm.SendAttempt{Member: member}},
 		fsm.OpProbe:           fsm.Probe{Member: member},
 		fsm.OpStageAnnounce:   fsm.StageAnnounce{Staging: model.Staging{Receiver: member}},
 		fsm.OpStageAnswer:     vote,

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

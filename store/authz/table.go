@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

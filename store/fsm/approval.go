@@ -1,10 +1,8 @@
 package fsm
 
 import (
-	"github.com/theseusd/theseus/internal/estate/proof"
-	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // OpRunApprove stores an approval of a patch's updates.
@@ -12,7 +10,7 @@ const OpRunApprove Op = "run.approve"
 
 // RunApprove is the body of OpRunApprove. It is refused unless the approval's run is working.
 type RunApprove struct {
-	Approval proof.Approval `json:"approval"`
+	Approval patch.Approval `json:"approval"`
 	Note     string         `json:"note"`
 }
 
@@ -22,9 +20,9 @@ var keyRunApprovals = []byte("approvals")
 func approvalsKey(schedule string) []byte { return []byte("approvals/" + schedule) }
 
 // Approved returns the versions that are approved for the run with an ID, or for a schedule. schedule may be nil.
-func (v *View) Approved(run string, schedule *string) (proof.Approved, error) {
-	all, _, err := get[[]proof.Approval](v.tx, bucketRecords, keyRunApprovals)
-	approved := proof.Approved{}
+func (v *View) Approved(run string, schedule *string) (patch.Approved, error) {
+	all, _, err := get[[]patch.Approval](v.tx, bucketRecords, keyRunApprovals)
+	approved := patch.Approved{}
 	for _, one := range all {
 		if one.Run == run {
 			approved.Add(one)
@@ -33,7 +31,7 @@ func (v *View) Approved(run string, schedule *string) (proof.Approved, error) {
 	if err != nil || schedule == nil {
 		return approved, err
 	}
-	all, _, err = get[[]proof.Approval](v.tx, bucketRecords, approvalsKey(*schedule))
+	all, _, err = get[[]patch.Approval](v.tx, bucketRecords, approvalsKey(*schedule))
 	for _, one := range all {
 		approved.Add(one)
 	}
@@ -43,7 +41,7 @@ func (v *View) Approved(run string, schedule *string) (proof.Approved, error) {
 func approveRun(e entry, c RunApprove) error {
 	key := keyRunApprovals
 	err := changeUpgrade(e, c.Approval.Run, c.Note, func(u *model.Upgrade) error {
-		if !hostrun.IsPatch(u) || u.Status() != "working" {
+		if !patch.IsPatch(u) || u.Status() != "working" {
 			return ErrConflict
 		}
 		if s := u.Archive.Hosts.Scheduled; s != nil && e.has(scheduleKey(s.Schedule)) {
@@ -58,12 +56,12 @@ func approveRun(e entry, c RunApprove) error {
 	return addApprovals(e, key, c.Approval)
 }
 
-func addApprovals(e entry, key []byte, more ...proof.Approval) error {
-	all, _, err := get[[]proof.Approval](e.tx, bucketRecords, key)
+func addApprovals(e entry, key []byte, more ...patch.Approval) error {
+	all, _, err := get[[]patch.Approval](e.tx, bucketRecords, key)
 	if err != nil {
 		return err
 	}
-	return put(e.tx, bucketRecords, key, proof.BoundApprovals(append(all, more...)))
+	return put(e.tx, bucketRecords, key, patch.BoundApprovals(append(all, more...)))
 }
 
 // takeApprovalsBack removes the versions of some entries from all approvals, so that the end of an entry cannot bring an
@@ -82,7 +80,7 @@ func takeApprovalsBack(e entry, entries []model.Withheld) error {
 		keys = append(keys, approvalsKey(s.Name))
 	}
 	for _, key := range keys {
-		if err := takeBackUnder(e, key, withheld.WithheldVersions(entries)); err != nil {
+		if err := takeBackUnder(e, key, patch.WithheldVersions(entries)); err != nil {
 			return err
 		}
 	}
@@ -90,11 +88,11 @@ func takeApprovalsBack(e entry, entries []model.Withheld) error {
 }
 
 func takeBackUnder(e entry, key []byte, list []model.PackageVersion) error {
-	all, _, err := get[[]proof.Approval](e.tx, bucketRecords, key)
+	all, _, err := get[[]patch.Approval](e.tx, bucketRecords, key)
 	if err != nil {
 		return err
 	}
-	kept := []proof.Approval{}
+	kept := []patch.Approval{}
 	changed := false
 	for _, one := range all {
 		if one.TakeBack(list) {
@@ -112,7 +110,7 @@ func takeBackUnder(e entry, key []byte, list []model.PackageVersion) error {
 
 // retireApprovals lets the approvals of a removed schedule count only for their own runs.
 func retireApprovals(e entry, schedule string) error {
-	all, found, err := get[[]proof.Approval](e.tx, bucketRecords, approvalsKey(schedule))
+	all, found, err := get[[]patch.Approval](e.tx, bucketRecords, approvalsKey(schedule))
 	if err != nil || !found {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/auditfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 func somebody() model.Actor { return model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"} }
@@ -60,9 +60,9 @@ func (c *commands) trail() (lines [][]byte) {
 	return lines
 }
 
-func (c *commands) verified() *auditfile.Trail {
+func (c *commands) verified() *export.Trail {
 	c.t.Helper()
-	trail, err := auditfile.ReadTrail(c.trail())
+	trail, err := export.ReadTrail(c.trail())
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -139,11 +139,11 @@ func TestAudit_DetectsTampering(t *testing.T) {
 		"were deleted":    whole[2:],
 		"read line 1 of ": {[]byte("x")},
 	} {
-		if _, err := auditfile.ReadTrail(trail); err == nil || !strings.Contains(err.Error(), name) {
+		if _, err := export.ReadTrail(trail); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := auditfile.ReadTrail(whole); err != nil {
+	if _, err := export.ReadTrail(whole); err != nil {
 		t.Errorf("unmodified trail: %v", err)
 	}
 

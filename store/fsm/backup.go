@@ -7,34 +7,34 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // backedUp reports whether a bucket is included in backups. The other buckets are secret or specific to this
 // cluster: its identity with the CA's key, members, tokens, work in progress and the answers to commands.
-func backedUp(bucket []byte) bool { return slices.Contains(backupfile.RecordKinds(), string(bucket)) }
+func backedUp(bucket []byte) bool { return slices.Contains(export.RecordKinds(), string(bucket)) }
 
 // hasBucket reports whether a kind of backed-up records has a bucket of the same name. The others are parts of
 // bucketRecords.
-func hasBucket(kind string) bool { return kind != backupfile.Settings && kind != backupfile.Migrations }
+func hasBucket(kind string) bool { return kind != export.Settings && kind != export.Migrations }
 
 // WriteBackup writes a consistent backup to w and returns its SHA-256.
 func (v *View) WriteBackup(w io.Writer, h model.BackupHeader) (sum string, err error) {
-	b := backupfile.NewBackupWriter(w, h)
+	b := export.NewBackupWriter(w, h)
 	if err := eachBackedUp(v.tx, b.Add); err != nil {
 		return "", err
 	}
 	return b.Close()
 }
 
-func eachBackedUp(tx *bolt.Tx, f func(backupfile.Record) error) error {
-	for _, kind := range backupfile.RecordKinds() {
-		visit := func(key, value []byte) error { return f(backupfile.Record{Bucket: kind, Key: key, Value: value}) }
+func eachBackedUp(tx *bolt.Tx, f func(export.Record) error) error {
+	for _, kind := range export.RecordKinds() {
+		visit := func(key, value []byte) error { return f(export.Record{Bucket: kind, Key: key, Value: value}) }
 		var err error
 		switch kind {
-		case backupfile.Settings:
+		case export.Settings:
 			err = NewView(tx).eachSetting(visit)
-		case backupfile.Migrations:
+		case export.Migrations:
 			err = NewView(tx).eachOfMigrations(visit)
 		default:
 			err = eachRecord(tx, []byte(kind), visit)

@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // A backup has the services' owed migrations, but not their attempts: an attempt names its host by a member ID, which
 // no member has after a restore, so it would never be reported gone.
 
-// eachOfMigrations visits the records of the kind backupfile.Migrations in the order of their keys.
+// eachOfMigrations visits the records of the kind export.Migrations in the order of their keys.
 func (v *View) eachOfMigrations(do func(key, value []byte) error) error {
 	if err := v.visitMigrationRecord(do); err != nil {
 		return err
@@ -23,12 +23,12 @@ func (v *View) eachOfMigrations(do func(key, value []byte) error) error {
 	if err != nil {
 		return err
 	}
-	return do([]byte(backupfile.OwedKey), value)
+	return do([]byte(export.OwedKey), value)
 }
 
 // restoreOwed adds the owed migrations of the restore in progress.
 func restoreOwed(e entry) error {
-	place := backupfile.Record{Bucket: backupfile.Migrations, Key: []byte(backupfile.OwedKey)}.Place()
+	place := export.Record{Bucket: export.Migrations, Key: []byte(export.OwedKey)}.Place()
 	all, _, err := get[[]model.OwedMigration](e.tx, bucketRestore, place)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // The settings have no bucket. A backup gathers them from other records, and a restore puts them back there.
@@ -15,7 +15,7 @@ import (
 // receiversLevel is the first protocol level with a setting that a backup can lack.
 const receiversLevel = 6
 
-// eachSetting visits the records of the kind backupfile.Settings in the order of their keys.
+// eachSetting visits the records of the kind export.Settings in the order of their keys.
 func (v *View) eachSetting(do func(key, value []byte) error) error {
 	if b, err := behaviourIn(v.tx); err != nil || !b.keepsSetUp {
 		return err
@@ -36,7 +36,7 @@ func (v *View) eachSetting(do func(key, value []byte) error) error {
 	return nil
 }
 
-func (v *View) settings() (map[string]backupfile.Setting, error) {
+func (v *View) settings() (map[string]export.Setting, error) {
 	estate, estateErr := v.estate()
 	kept, keptErr := v.keptLabels()
 	schedules, schedulesErr := v.PatchSchedules()
@@ -46,25 +46,25 @@ func (v *View) settings() (map[string]backupfile.Setting, error) {
 	if err := errors.Join(holdsErr, estateErr, keptErr, schedulesErr, beyondErr, gapsErr); err != nil {
 		return nil, err
 	}
-	all := map[string]backupfile.Setting{}
-	add := func(s backupfile.Setting) { all[s.Key()] = s }
+	all := map[string]export.Setting{}
+	add := func(s export.Setting) { all[s.Key()] = s }
 	for _, one := range kept {
-		add(backupfile.Setting{Host: one.Host, Labels: one.Labels})
+		add(export.Setting{Host: one.Host, Labels: one.Labels})
 	}
 	for id, labels := range estate.Labels {
-		add(backupfile.Setting{Host: estate.Members[id].Name, Labels: labels})
+		add(export.Setting{Host: estate.Members[id].Name, Labels: labels})
 	}
 	for _, s := range schedules {
-		add(backupfile.Setting{Schedule: &s.PatchSchedule, By: s.By})
+		add(export.Setting{Schedule: &s.PatchSchedule, By: s.By})
 	}
 	for _, b := range holds.Blackouts {
-		add(backupfile.Setting{Blackout: &b.Blackout, By: b.By})
+		add(export.Setting{Blackout: &b.Blackout, By: b.By})
 	}
 	for _, s := range holds.Sources {
-		add(backupfile.Setting{Alerts: &s.AlertSource, By: s.By})
+		add(export.Setting{Alerts: &s.AlertSource, By: s.By})
 	}
 	for _, gap := range slices.Concat(beyond, gaps) {
-		add(backupfile.Setting{Gap: &gap})
+		add(export.Setting{Gap: &gap})
 	}
 	return all, nil
 }
@@ -72,7 +72,7 @@ func (v *View) settings() (map[string]backupfile.Setting, error) {
 // restoreSettings adds the settings of the restore in progress to those that the new cluster has already.
 func restoreSettings(e entry, from model.BackupHeader) error {
 	v := NewView(e.tx)
-	all, err := listPrefix[backupfile.Setting](e.tx, bucketRestore, backupfile.Record{Bucket: backupfile.Settings}.Place())
+	all, err := listPrefix[export.Setting](e.tx, bucketRestore, export.Record{Bucket: export.Settings}.Place())
 	if err != nil {
 		return err
 	}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/store/export"
 )
 
 func labelledEstate(t *testing.T, level int) *commands {
@@ -72,9 +72,9 @@ func TestRestore_Settings(t *testing.T) {
 
 func TestRestore_Holds(t *testing.T) {
 	old := labelledEstate(t, Level)
-	holidays := hold.Blackout{Blackout: model.Blackout{Name: "holidays", On: "env=staging"}, By: "eve"}
+	holidays := lease.Blackout{Blackout: model.Blackout{Name: "holidays", On: "env=staging"}, By: "eve"}
 	old.must(OpBlackoutPut, BlackoutPut{Blackout: holidays})
-	shop := AlertsPut{hold.AlertSource{AlertSource: model.AlertSource{Name: "shop"}}, model.AlertServer{URL: "https://secret.example"}}
+	shop := AlertsPut{lease.AlertSource{AlertSource: model.AlertSource{Name: "shop"}}, model.AlertServer{URL: "https://secret.example"}}
 	old.must(OpAlertsPut, shop)
 	all, found, err := readAll(old.backup())
 	if err != nil || bytes.Contains(old.backup(), []byte("secret.example")) {
@@ -95,7 +95,7 @@ func TestRestore_Holds(t *testing.T) {
 
 func TestRestore_WithoutSettings(t *testing.T) {
 	all, found, err := readAll(labelledEstate(t, EstateLevel).backup())
-	if err != nil || len(all) != 1 || all[0].Bucket != backupfile.Users {
+	if err != nil || len(all) != 1 || all[0].Bucket != export.Users {
 		t.Fatalf("a backup of level 9 has %s: %v", all, err)
 	}
 	c := fresh(t)

@@ -10,8 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
-	"github.com/theseusd/theseus/store/fsm/profiles"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // inUse returns a cluster with every kind of record that a backup must handle.
@@ -36,7 +35,7 @@ func (c *commands) backup() []byte {
 	c.t.Helper()
 	var b bytes.Buffer
 	err := c.View(func(v *View) error {
-		_, err := v.WriteBackup(&b, model.BackupHeader{Format: backupfile.BackupFormat, Version: "1.0.0", Cluster: "old", Index: v.Index()})
+		_, err := v.WriteBackup(&b, model.BackupHeader{Format: export.BackupFormat, Version: "1.0.0", Cluster: "old", Index: v.Index()})
 		return err
 	})
 	if err != nil {
@@ -53,8 +52,8 @@ func (c *commands) recordsDigest() (digest string) {
 	return digest
 }
 
-func readAll(file []byte) (all []backupfile.Record, found model.BackupContents, err error) {
-	found, err = backupfile.ReadBackup(bytes.NewReader(file), func(_ model.BackupHeader, r backupfile.Record) error {
+func readAll(file []byte) (all []export.Record, found model.BackupContents, err error) {
+	found, err = export.ReadBackup(bytes.NewReader(file), func(_ model.BackupHeader, r export.Record) error {
 		all = append(all, r)
 		return nil
 	})
@@ -71,7 +70,7 @@ func fresh(t *testing.T) *commands {
 	return c
 }
 
-func (c *commands) put(id string, all []backupfile.Record) {
+func (c *commands) put(id string, all []export.Record) {
 	c.t.Helper()
 	c.must(OpRestoreBegin, RestoreBegin{ID: id})
 	have := 0
@@ -91,8 +90,8 @@ func TestRestore_RoundTrip(t *testing.T) {
 	c.put("r", all)
 	c.must(OpRestoreCommit, RestoreCommit{ID: "r", Records: found.Records, Digest: found.Digest, Cluster: "newer"})
 	restored, _, err := readAll(c.backup())
-	if same := slices.EqualFunc(restored, all, func(a, b backupfile.Record) bool {
-		return a.Bucket == b.Bucket && bytes.Equal(a.Value, b.Value) && (a.Bucket == backupfile.History || bytes.Equal(a.Key, b.Key))
+	if same := slices.EqualFunc(restored, all, func(a, b export.Record) bool {
+		return a.Bucket == b.Bucket && bytes.Equal(a.Value, b.Value) && (a.Bucket == export.History || bytes.Equal(a.Key, b.Key))
 	}); !same || err != nil {
 		t.Errorf("restored %d of %d records, or different ones: %v", len(restored), len(all), err)
 	}
@@ -189,14 +188,14 @@ func TestBackup_OmitsSecretsAndActiveWork(t *testing.T) {
 // Every bucket must be either backed up or listed here.
 func TestBackup_EveryBucketClassified(t *testing.T) {
 	left := [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketTokens, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder, bucketRuns,
-		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, profiles.ParamsBucket} // params come with their profiles
+		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, ParamsBucket} // params come with their profiles
 	for _, bucket := range Buckets() {
 		out := slices.ContainsFunc(left, func(name []byte) bool { return bytes.Equal(name, bucket) })
 		if out == backedUp(bucket) {
 			t.Errorf("%s: left out %v, carried %v", bucket, out, backedUp(bucket))
 		}
 	}
-	if !slices.IsSorted(backupfile.RecordKinds()) {
+	if !slices.IsSorted(export.RecordKinds()) {
 		t.Error("a backup would be out of order")
 	}
 }
@@ -269,12 +268,12 @@ func TestRestore_IncompleteRestoreChangesNothing(t *testing.T) {
 func TestRestore_OnlyBackupKinds(t *testing.T) {
 	c := fresh(t)
 	c.must(OpRestoreBegin, RestoreBegin{ID: "r"})
-	for _, r := range []backupfile.Record{
+	for _, r := range []export.Record{
 		{Bucket: "records", Key: []byte("cluster"), Value: []byte(`{}`)}, {Bucket: "tokens", Key: []byte("t"), Value: []byte(`{}`)},
 		{Bucket: "meta", Key: []byte("m"), Value: []byte(`{}`)}, {Bucket: "profiles", Value: []byte(`{}`)},
 		{Bucket: "profiles", Key: bytes.Repeat([]byte("x"), keyLimit+1), Value: []byte(`{}`)},
 	} {
-		if err := c.do(OpRestorePut, RestorePut{ID: "r", Records: []backupfile.Record{r}}); !errors.Is(err, ErrInvalid) {
+		if err := c.do(OpRestorePut, RestorePut{ID: "r", Records: []export.Record{r}}); !errors.Is(err, ErrInvalid) {
 			t.Errorf("%s/%.10s: %v, want it refused", r.Bucket, r.Key, err)
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // OpRunBake records the watch over the first hosts of a run.
@@ -33,7 +33,7 @@ type RunBake struct {
 func bakeRun(e entry, c RunBake) error {
 	err := changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
 		switch {
-		case u.Runs != c.Run || !dispatch.Baking(u):
+		case u.Runs != c.Run || !spec.Baking(u):
 			return ErrConflict
 		case c.Member != "":
 			return failFirstHost(e, u, c)
@@ -51,7 +51,7 @@ func bakeRun(e entry, c RunBake) error {
 func advanceBake(e entry, u *model.Upgrade, c RunBake) error {
 	old := cmp.Or(u.Bake, &model.Bake{})
 	outdated := old.Passed > c.Bake.Passed || !slices.Equal(old.Crashes, c.Bake.Crashes)
-	early := c.Bake.Over && c.Bake.Passed < dispatch.BakeTime(u.Options)
+	early := c.Bake.Over && c.Bake.Passed < spec.BakeTime(u.Options)
 	if outdated || early {
 		return ErrConflict
 	}
@@ -76,7 +76,7 @@ func noteWatch(e entry, u *model.Upgrade, seen model.Bake) error {
 	}
 	bake := *u.Bake
 	if seen.Earlier > bake.Earlier {
-		bake.Passed = min(bake.Passed+seen.Earlier-bake.Earlier, dispatch.BakeTime(u.Options))
+		bake.Passed = min(bake.Passed+seen.Earlier-bake.Earlier, spec.BakeTime(u.Options))
 		bake.Earlier = seen.Earlier
 	}
 	if len(seen.Crashes) > len(bake.Crashes) {
@@ -84,7 +84,7 @@ func noteWatch(e entry, u *model.Upgrade, seen model.Bake) error {
 	}
 	if seen.Wait != nil && seen.Wait.Since == "" { // from ServingLevel on, the proposer sets it
 		seen.Wait.Since = e.at
-		if bake.Wait != nil && dispatch.SameWait(bake.Wait.Cause, seen.Wait.Cause) {
+		if bake.Wait != nil && spec.SameWait(bake.Wait.Cause, seen.Wait.Cause) {
 			seen.Wait.Since = bake.Wait.Since
 		}
 	}

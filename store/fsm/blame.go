@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // This file withholds versions in the command that records their failure or their undo, so that no patch can come between.
@@ -17,7 +16,7 @@ const OpHostRepaired Op = "host.repaired"
 
 func noteRepaired(e entry, c UpgradeMember) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if u.Phase != model.PhaseFailed || !hostrun.IsPatch(u) || !hostrun.Kind.LeftIll(*p) {
+		if u.Phase != model.PhaseFailed || !patch.IsPatch(u) || !patch.Kind.LeftIll(*p) {
 			return ErrConflict
 		}
 		work := *cmp.Or(p.Host, &model.HostWork{})
@@ -42,10 +41,10 @@ func blameHost(e entry, id, member string) error {
 	}
 	return changeRecord(e, id, func(u *model.Upgrade) error {
 		row := u.Member(member)
-		if !hostrun.IsPatch(u) || row.Host == nil {
+		if !patch.IsPatch(u) || row.Host == nil {
 			return nil
 		}
-		if hostrun.Untouched(*row) && row.Host.Blame == nil { // a bake may blame the updates of an earlier run
+		if patch.Untouched(*row) && row.Host.Blame == nil { // a bake may blame the updates of an earlier run
 			return nil
 		}
 		m, _, err := get[model.Member](e.tx, bucketMembers, []byte(member))
@@ -54,7 +53,7 @@ func blameHost(e entry, id, member string) error {
 			return err
 		case order.Undo && order.UndoOf == "":
 			return withholdUndone(e, u, *row, m.Name)
-		case hostrun.Updates(u) && row.Step == model.StepFailed && !row.Withdrawn:
+		case patch.Updates(u) && row.Step == model.StepFailed && !row.Withdrawn:
 			return withholdSuspects(e, u, *row, m.Name)
 		}
 		return nil
@@ -66,7 +65,7 @@ func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string
 	if err != nil {
 		return err
 	}
-	if len(entries) == 0 || hostrun.Purpose(u) != model.PatchSearch {
+	if len(entries) == 0 || patch.Purpose(u) != model.PatchSearch {
 		return addWithheld(e, entries)
 	}
 	// The failure has explained the earlier one. So its other suspects go through the first hosts like any update.
@@ -97,18 +96,18 @@ func settleBlame(e entry, u *model.Upgrade, row model.Progress, host string) ([]
 	if work := *row.Host; work.Blame == nil {
 		work.Packages = slices.Concat(work.Packages, work.Earlier)
 		row.Host = &work
-		return hostrun.Blamed(u, row, host), nil
+		return patch.Blamed(u, row, host), nil
 	}
 	all, err := NewView(e.tx).Withheld()
 	if err != nil {
 		return nil, err
 	}
 	stays := func(w model.Withheld) bool { return w.Run == "" || !slices.Contains(row.Host.Blame.Explains, w.Run) }
-	return hostrun.Blamed(u, row, host), dropWithheld(e, slices.DeleteFunc(all, stays))
+	return patch.Blamed(u, row, host), dropWithheld(e, slices.DeleteFunc(all, stays))
 }
 
 func isSameSet(a, b []model.Withheld) bool {
-	inB := withheld.WithheldVersions(b)
+	inB := patch.WithheldVersions(b)
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(w model.Withheld) bool { return !slices.Contains(inB, w.PackageVersion) })
 }
 
@@ -134,11 +133,11 @@ func clearSuspects(e entry, u *model.Upgrade) error {
 	if err != nil {
 		return err
 	}
-	installed, sources := hostrun.Changes(u), hostrun.Sources(u)
+	installed, sources := patch.Changes(u), patch.Sources(u)
 	var cleared, keptBack []model.Withheld
 	for _, w := range all {
-		retried := isTried(w, u) || w.Run != "" && hostrun.RetriesFailed(u.Options)
-		if retried && withheld.Withholds(w.PackageVersion, installed, sources) {
+		retried := isTried(w, u) || w.Run != "" && patch.RetriesFailed(u.Options)
+		if retried && patch.Withholds(w.PackageVersion, installed, sources) {
 			cleared = append(cleared, w)
 		} else if isTried(w, u) {
 			keptBack = append(keptBack, w)
@@ -152,14 +151,14 @@ func clearSuspects(e entry, u *model.Upgrade) error {
 
 // withholdUndone withholds the versions that `host undo` has taken back on a host, and halts their bake there.
 func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) error {
-	updates := hostrun.Withdrawn(row.Host.Packages)
-	entries := hostrun.EntriesFor(u, updates, row.Host.Sources, "undone by "+u.By)
+	updates := patch.Withdrawn(row.Host.Packages)
+	entries := patch.EntriesFor(u, updates, row.Host.Sources, "undone by "+u.By)
 	all, err := NewView(e.tx).Withheld()
 	if err != nil {
 		return err
 	}
 	explains := func(w model.Withheld) bool {
-		return w.Run != u.ID && withheld.Withholds(w.PackageVersion, updates, row.Host.Sources)
+		return w.Run != u.ID && patch.Withholds(w.PackageVersion, updates, row.Host.Sources)
 	}
 	if !slices.ContainsFunc(all, explains) {
 		if err := addWithheld(e, entries); err != nil {
@@ -168,11 +167,11 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 	}
 	runs, err := NewView(e.tx).Runs()
 	for _, run := range runs {
-		if !dispatch.Baking(run) || !slices.Contains(run.Options.First, row.ID) {
+		if !spec.Baking(run) || !slices.Contains(run.Options.First, row.ID) {
 			continue
 		}
-		baking := hostrun.Changes(run)
-		i := slices.IndexFunc(entries, func(w model.Withheld) bool { return withheld.Withholds(w.PackageVersion, baking, nil) })
+		baking := patch.Changes(run)
+		i := slices.IndexFunc(entries, func(w model.Withheld) bool { return patch.Withholds(w.PackageVersion, baking, nil) })
 		if i < 0 {
 			continue
 		}
@@ -187,7 +186,7 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 
 // withholdPatch stores the entries of the undo of a run. No schedule continues that patch.
 func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
-	if !hostrun.IsPatch(undo) || undo.Archive.Hosts.UndoOf == "" {
+	if !patch.IsPatch(undo) || undo.Archive.Hosts.UndoOf == "" {
 		return nil
 	}
 	v := NewView(e.tx)
@@ -217,11 +216,11 @@ func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
 
 // takesBack reports whether a run is the undo of the patch that another belongs to.
 func takesBack(undo, u *model.Upgrade) bool {
-	return hostrun.IsPatch(undo) && hostrun.Updates(u) && undo.Archive.Hosts.UndoOf == hostrun.PatchID(u)
+	return patch.IsPatch(undo) && patch.Updates(u) && undo.Archive.Hosts.UndoOf == patch.PatchID(u)
 }
 
 // mayEndForUndo reports whether the undo of a run can take its place. A host that only waits in its turn loses that turn: it may
 // be waiting for the very hosts that the undo will cure.
 func mayEndForUndo(u *model.Upgrade) bool {
-	return hostrun.AtWork(u) == "" && u.Phase != model.PhaseFinished
+	return patch.AtWork(u) == "" && u.Phase != model.PhaseFinished
 }

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // This file has the frozen rules by which protocol level 10 finds suspects in the history. From ServingLevel on, the proposer decides.
@@ -16,7 +15,7 @@ func settleBlameAtLevel10(e entry, u *model.Upgrade, row model.Progress, host st
 	if err != nil {
 		return nil, err
 	}
-	entries := hostrun.Blamed(u, row, host)
+	entries := patch.Blamed(u, row, host)
 	if len(entries) != 1 {
 		return entries, nil
 	}
@@ -40,22 +39,22 @@ func withholdPatchAtLevel10(e entry, undo *model.Upgrade, evidence []model.Packa
 	if err := notePatchUndone(e, last); err != nil {
 		return err
 	}
-	changes, sources := hostrun.Changes(last), hostrun.Sources(last)
+	changes, sources := patch.Changes(last), patch.Sources(last)
 	explains := func(w model.Withheld) bool {
-		return w.Run == last.ID || withheld.Withholds(w.PackageVersion, changes, sources)
+		return w.Run == last.ID || patch.Withholds(w.PackageVersion, changes, sources)
 	}
 	if slices.ContainsFunc(all, explains) {
 		return nil
 	}
 	if len(evidence) > 0 {
-		return addWithheld(e, hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By+"; an unhealthy service uses it"))
+		return addWithheld(e, patch.EntriesFor(undo, evidence, sources, "undone by "+undo.By+"; an unhealthy service uses it"))
 	}
 	var entries []model.Withheld
 	for _, u := range runs {
 		for _, row := range u.Members {
-			if installed := hostrun.Installed(row); len(installed) > 0 {
-				suspects := hostrun.Suspects(model.HostWork{Packages: installed})
-				entries = append(entries, hostrun.EntriesFor(undo, suspects, row.Host.Sources, "undone by "+undo.By)...)
+			if installed := patch.Installed(row); len(installed) > 0 {
+				suspects := patch.Suspects(model.HostWork{Packages: installed})
+				entries = append(entries, patch.EntriesFor(undo, suspects, row.Host.Sources, "undone by "+undo.By)...)
 			}
 		}
 	}
@@ -73,7 +72,7 @@ func acquitBakeSuspects(e entry, culprit model.Withheld) error {
 	explained := map[string]bool{} // by run
 	for _, up := range runs {
 		if up.ID != culprit.Run && slices.ContainsFunc(up.Members, failedInBake) {
-			explained[up.ID] = withheld.Withholds(culprit.PackageVersion, hostrun.Changes(&up), hostrun.Sources(&up))
+			explained[up.ID] = patch.Withholds(culprit.PackageVersion, patch.Changes(&up), patch.Sources(&up))
 		}
 	}
 	all, err := v.Withheld()
@@ -96,11 +95,11 @@ func withEarlierRuns(e entry, u *model.Upgrade, row model.Progress) (model.Progr
 	work := *row.Host
 	for _, earlier := range runs {
 		old := earlier.Member(row.ID)
-		if !hostrun.Updates(&earlier) || earlier.ID == u.ID || old == nil || old.Host == nil {
+		if !patch.Updates(&earlier) || earlier.ID == u.ID || old == nil || old.Host == nil {
 			continue
 		}
-		if hostrun.PatchID(&earlier) == hostrun.PatchID(u) || bootsOnlyNow(*old, row) {
-			work.Packages = slices.Concat(work.Packages, hostrun.Installed(*old))
+		if patch.PatchID(&earlier) == patch.PatchID(u) || bootsOnlyNow(*old, row) {
+			work.Packages = slices.Concat(work.Packages, patch.Installed(*old))
 		}
 	}
 	row.Host = &work
@@ -122,13 +121,13 @@ func carryBarred(e entry, from, to int) error {
 	if err != nil {
 		return err
 	}
-	return addWithheld(e, hostrun.BarredAtLevel9(runs))
+	return addWithheld(e, patch.BarredAtLevel9(runs))
 }
 
 // notePatchUndone lets the next run of a schedule begin a new patch.
 func notePatchUndone(e entry, u *model.Upgrade) error {
 	return changeProgressOf(e, u, func(p *ScheduleProgress) {
-		if p.Continues == hostrun.PatchID(u) {
+		if p.Continues == patch.PatchID(u) {
 			p.Continues = ""
 		}
 		if spreadsProven(u) {

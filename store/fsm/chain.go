@@ -11,7 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/auditfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // actPart locates the audit records (acts) of one kind. Their keys are a prefix followed by the log index.
@@ -167,13 +167,13 @@ func link(tx *bolt.Tx, a model.Act) error {
 	if err := put(tx, bucketAudit, key, a); err != nil {
 		return err
 	}
-	end := chainEnd{Seq: a.Seq, Index: a.Index, Digest: auditfile.AuditDigest(tx.Bucket(bucketAudit).Get(key))}
+	end := chainEnd{Seq: a.Seq, Index: a.Index, Digest: export.AuditDigest(tx.Bucket(bucketAudit).Get(key))}
 	if err := put(tx, bucketChains, []byte(a.Class), end); err != nil {
 		return err
 	}
 	var oldest model.Act
 	key, raw := part.from(tx, 0)
-	if err := decodeRecord(bucketAudit, key, raw, &oldest); err != nil || a.Seq-oldest.Seq < auditfile.AuditKept {
+	if err := decodeRecord(bucketAudit, key, raw, &oldest); err != nil || a.Seq-oldest.Seq < export.AuditKept {
 		return err
 	}
 	return tx.Bucket(bucketAudit).Delete(key)

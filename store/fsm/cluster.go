@@ -6,8 +6,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // ClusterLevel raises the protocol level, once every member can read it.

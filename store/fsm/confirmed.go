@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
+	"github.com/theseusd/theseus/model/lease"
 )
 
 // This file derives the states that a confirmation is bound to. Apply compares them, so they are part of the protocol:

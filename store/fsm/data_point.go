@@ -3,10 +3,10 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/service/dataplan"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/service/outage"
 )
 
 // This file keeps the points of no return of the services' data. A host that comes with an older version is held.
@@ -89,7 +89,7 @@ func dropReleasedPoints(e entry, before model.Member) error {
 	}
 	return changeServiceData(e, func(d *model.ServiceData) error {
 		d.Points = slices.DeleteFunc(d.Points, func(p model.DataPoint) bool {
-			return released(p) && !dataplan.HasCluster(p.Service, p.Cluster, estate.Members)
+			return released(p) && !service.HasCluster(p.Service, p.Cluster, estate.Members)
 		})
 		return nil
 	})

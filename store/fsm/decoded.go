@@ -6,12 +6,12 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/store/fsm/internal/memo"
+	"github.com/theseusd/theseus/store/fsm/codec"
 )
 
 // decoded caches the records that grow with the cluster, or whose number does, and those that loops poll. Every member
 // reads them for each command of a run, and would spend most of its time decoding them.
-var decoded = memo.NewCache(16384)
+var decoded = codec.NewCache(16384)
 
 // cached reports whether a record is kept in decoded.
 func cached(bucket, key, raw []byte) bool {

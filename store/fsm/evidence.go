@@ -9,8 +9,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/evidence"
 )
 
 // This file stores the records of package evidence, and drops the oldest.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/model/evidence"
 )
 
 // All hosts share one bound, and the oldest records go first. So each member's observations have a quota, which refills over the

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/evidence"
 )
 
 func (c *commands) inspect(check func(*View) error) {

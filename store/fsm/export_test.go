@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"reflect"
 
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // Bodies returns the body type of every command.
@@ -20,7 +20,7 @@ func (t Table) Bodies() map[Op]reflect.Type {
 // RecordsDigest returns the SHA-256 of the records that a backup of v would hold.
 func (v *View) RecordsDigest() (string, error) {
 	sum := sha256.New()
-	err := eachBackedUp(v.tx, func(r backupfile.Record) error {
+	err := eachBackedUp(v.tx, func(r export.Record) error {
 		r.Digest(sum)
 		return nil
 	})

@@ -8,17 +8,16 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
 // note adds a record's change to the change feed, under the name that the API uses. Changes to the upgrade,
 // members and jobs appear as changes to the tracking profile, through which the API shows an upgrade's state.
-func (e entry) note(bucket, key []byte, action changes.ChangeAction) {
+func (e entry) note(bucket, key []byte, action ChangeAction) {
 	if e.feed == nil {
 		return
 	}
-	one := changes.Change{Kind: string(bucket), Action: action, Key: string(key)}
-	tracking := changes.Change{Kind: string(bucketProfiles), Action: changes.Updated, Key: model.TrackingProfile}
+	one := Change{Kind: string(bucket), Action: action, Key: string(key)}
+	tracking := Change{Kind: string(bucketProfiles), Action: Updated, Key: model.TrackingProfile}
 	switch {
 	case !bytes.Equal(bucket, bucketRecords):
 		e.feed.Note(one)
@@ -36,7 +35,7 @@ func (e entry) note(bucket, key []byte, action changes.ChangeAction) {
 func (e entry) has(key []byte) bool { return e.tx.Bucket(bucketRecords).Get(key) != nil }
 
 // noteRun adds the change of a run in parts to the change feed.
-func (e entry) noteRun() { e.note(bucketRecords, keyRuns, changes.Updated) }
+func (e entry) noteRun() { e.note(bucketRecords, keyRuns, Updated) }
 
 // KindTranscript is the change feed's kind for a new transcript line. It uses the same key as the tracking
 // profile, so one filter matches both. Its detail is a Line.
@@ -68,7 +67,7 @@ func postEvent(e entry, c EventPost) error {
 	if err != nil {
 		return ErrInvalid
 	}
-	e.feed.Note(changes.Change{Kind: KindPosted, Action: changes.Created, Key: c.Key, Detail: raw})
+	e.feed.Note(Change{Kind: KindPosted, Action: Created, Key: c.Key, Detail: raw})
 	return nil
 }
 
@@ -79,7 +78,7 @@ func (e entry) publish(lines []Line) error {
 		if err != nil {
 			return fmt.Errorf("write a line of the transcript: %w", err)
 		}
-		e.feed.Note(changes.Change{Kind: KindTranscript, Action: changes.Created, Key: model.TrackingProfile, Detail: raw})
+		e.feed.Note(Change{Kind: KindTranscript, Action: Created, Key: model.TrackingProfile, Detail: raw})
 	}
 	if len(e.feed.Changes) == 0 {
 		return nil
@@ -88,11 +87,11 @@ func (e entry) publish(lines []Line) error {
 	return feedIn(e.tx).Add(*e.feed)
 }
 
-func feedIn(tx *bolt.Tx) changes.Feed {
-	return changes.Feed{Bucket: Meta(tx), Position: Meta(tx).Get(keyPosition)}
+func feedIn(tx *bolt.Tx) Feed {
+	return Feed{Bucket: Meta(tx), Position: Meta(tx).Get(keyPosition)}
 }
 
-// Changes returns the changes made after a log index. See changes.Feed.After.
-func (v *View) Changes(after uint64, limit int) ([]changes.FeedEntry, error) {
+// Changes returns the changes made after a log index. See Feed.After.
+func (v *View) Changes(after uint64, limit int) ([]FeedEntry, error) {
 	return feedIn(v.tx).After(after, limit)
 }

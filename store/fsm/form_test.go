@@ -9,13 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/estate/proof"
-	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
-	"github.com/theseusd/theseus/store/fsm/outbox"
+	"github.com/theseusd/theseus/model/evidence"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/store/export"
 )
 
 var freeze = flag.Bool("freeze", false, "add this build's commands and fields to "+formsFile+" and "+fieldLevelsFile)
@@ -31,21 +29,21 @@ func storedRecords() map[string]reflect.Type {
 		"canary": reflect.TypeFor[model.Canary](), "chain": reflect.TypeFor[chainEnd](), "cluster": reflect.TypeFor[model.Cluster](),
 		"conversion": reflect.TypeFor[Converted](), "enrolment": reflect.TypeFor[model.Enrolment](), "invite": reflect.TypeFor[model.JoinToken](),
 		"job": reflect.TypeFor[model.Job](), "keys": reflect.TypeFor[model.KeyList](), "member": reflect.TypeFor[model.Member](),
-		"outbox": reflect.TypeFor[outbox.OutboxRecord](), "profile": reflect.TypeFor[model.Profile](), "receipt": reflect.TypeFor[ReceiptPut](),
+		"outbox": reflect.TypeFor[OutboxRecord](), "profile": reflect.TypeFor[model.Profile](), "receipt": reflect.TypeFor[ReceiptPut](),
 		"removal": reflect.TypeFor[model.Removal](), "restore": reflect.TypeFor[restoring](), "staging": reflect.TypeFor[model.Staging](),
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
-		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](), "received": reflect.TypeFor[received.Received](),
+		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](), "received": reflect.TypeFor[patch.Received](),
 		"evidence": reflect.TypeFor[evidence.Record](), "patch-state": reflect.TypeFor[model.PatchState](),
-		"host-proof":        reflect.TypeFor[proof.Proof](),
+		"host-proof":        reflect.TypeFor[patch.Proof](),
 		"schedule-progress": reflect.TypeFor[ScheduleProgress](), "restore-gap": reflect.TypeFor[model.RestoreGap](),
-		"kept-labels": reflect.TypeFor[keptLabels](), "setting": reflect.TypeFor[backupfile.Setting](),
+		"kept-labels": reflect.TypeFor[keptLabels](), "setting": reflect.TypeFor[export.Setting](),
 
 		"alert-server":     reflect.TypeFor[model.AlertServer](),
-		"approval":         reflect.TypeFor[proof.Approval](),
+		"approval":         reflect.TypeFor[patch.Approval](),
 		"audit":            reflect.TypeFor[model.Act](),
-		"holds":            reflect.TypeFor[hold.HoldRecord](),
+		"holds":            reflect.TypeFor[lease.HoldRecord](),
 		"left-down":        reflect.TypeFor[model.LeftDown](),
 		"migration-record": reflect.TypeFor[model.MigrationRecord](),
 		"owed-migration":   reflect.TypeFor[model.OwedMigration](),

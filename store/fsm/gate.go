@@ -10,7 +10,7 @@ import (
 	"github.com/Masterminds/semver/v3"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/internal/fieldlevel"
+	"github.com/theseusd/theseus/store/fsm/codec"
 )
 
 // ErrGate is returned for a command that the cluster version does not allow yet.
@@ -122,7 +122,7 @@ func (t Table) gate(name Op, raw json.RawMessage, cluster model.Cluster) error {
 
 // gateFields refuses a body that has a field whose level tag is above the cluster's level.
 func gateFields(raw json.RawMessage, body reflect.Type, cluster model.Cluster) error {
-	later, err := fieldlevel.FindLater(raw, body, cluster.Level)
+	later, err := codec.FindLater(raw, body, cluster.Level)
 	if later == nil {
 		return err
 	}

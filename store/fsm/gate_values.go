@@ -3,10 +3,10 @@ package fsm
 import (
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/runoption"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/option"
 )
 
 // This file has the gate's rules on values: run options, kinds of run, stages of a host's work, and the commands
@@ -106,7 +106,7 @@ func GateDebVersions(cluster model.Cluster) error {
 
 // GateOption returns an error unless a cluster's protocol level allows an option of Options.More.
 func GateOption(name string, cluster model.Cluster) error {
-	o := runoption.Named(name)
+	o := option.Named(name)
 	if !o.RecordedInMore() {
 		return fmt.Errorf("run option %q: not known to this version", name)
 	}

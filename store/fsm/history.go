@@ -7,10 +7,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
+	"github.com/theseusd/theseus/model/target"
 )
 
 // historyKept is the number of upgrades in the history. The oldest are evicted. From EstateLevel on, as many runs that
@@ -20,7 +20,7 @@ const historyKept = 20
 var keyIdleRuns = []byte("idle-runs") // the history keys of those runs, oldest first
 
 // ChangedNothing reports whether a run is a patch or a reboot in which no host has had a turn.
-func ChangedNothing(u *model.Upgrade) bool { return kind.Of(u).TakesHost && !dispatch.HadTurn(u) }
+func ChangedNothing(u *model.Upgrade) bool { return kind.Of(u).TakesHost && !spec.HadTurn(u) }
 
 // historyKey returns the key of the history entry for a log index. Keys decrease as the index grows, so that
 // the newest entry sorts first.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // The commands of blackouts and alerts.
@@ -22,20 +22,20 @@ const (
 
 // BlackoutPut adds or replaces a blackout. It returns ErrInvalid at the limit.
 type BlackoutPut struct {
-	Blackout hold.Blackout `json:"blackout"`
+	Blackout lease.Blackout `json:"blackout"`
 }
 
 // AlertsPut adds or replaces a source of alerts. It returns ErrInvalid at the limit.
 type AlertsPut struct {
-	Source hold.AlertSource  `json:"source"`
+	Source lease.AlertSource `json:"source"`
 	Server model.AlertServer `json:"server"`
 }
 
 // AlertsSeen stores a source's answers, unless it has been set again since SetAt.
 type AlertsSeen struct {
-	Name  string          `json:"name"`
-	SetAt string          `json:"set-at"`
-	Seen  hold.AlertsSeen `json:"seen"`
+	Name  string           `json:"name"`
+	SetAt string           `json:"set-at"`
+	Seen  lease.AlertsSeen `json:"seen"`
 }
 
 // HoldRef names the blackout or the source of alerts to delete.
@@ -48,8 +48,8 @@ var keyHolds = []byte("holds")
 func alertServerKey(name string) []byte { return []byte("alert-server/" + name) }
 
 // Holds returns the blackouts and the sources of alerts.
-func (v *View) Holds() (hold.HoldRecord, error) {
-	r, _, err := get[hold.HoldRecord](v.tx, bucketRecords, keyHolds)
+func (v *View) Holds() (lease.HoldRecord, error) {
+	r, _, err := get[lease.HoldRecord](v.tx, bucketRecords, keyHolds)
 	return r, err
 }
 
@@ -64,7 +64,7 @@ func (v *View) AlertServers() ([]model.AlertServer, error) {
 	return listPrefix[model.AlertServer](v.tx, bucketRecords, alertServerKey(""))
 }
 
-func changeHolds(e entry, change func(*hold.HoldRecord) error) error {
+func changeHolds(e entry, change func(*lease.HoldRecord) error) error {
 	r, err := NewView(e.tx).Holds()
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func changeHolds(e entry, change func(*hold.HoldRecord) error) error {
 }
 
 func putBlackout(e entry, c BlackoutPut) error {
-	return changeHolds(e, func(r *hold.HoldRecord) error {
+	return changeHolds(e, func(r *lease.HoldRecord) error {
 		if !r.PutBlackout(c.Blackout, e.at) {
 			return ErrInvalid
 		}
@@ -85,7 +85,7 @@ func putBlackout(e entry, c BlackoutPut) error {
 }
 
 func deleteBlackout(e entry, c HoldRef) error {
-	return changeHolds(e, func(r *hold.HoldRecord) error {
+	return changeHolds(e, func(r *lease.HoldRecord) error {
 		if !r.RemoveBlackout(c.Name, e.at) {
 			return ErrNotFound
 		}
@@ -95,13 +95,13 @@ func deleteBlackout(e entry, c HoldRef) error {
 
 func putAlerts(e entry, c AlertsPut) error {
 	name := c.Source.Name
-	err := changeHolds(e, func(r *hold.HoldRecord) error {
-		r.Sources = slices.DeleteFunc(r.Sources, func(s hold.AlertSource) bool { return s.Name == name })
-		if len(r.Sources) >= hold.SourceLimit || len(alertServerKey(name)) > keyLimit {
+	err := changeHolds(e, func(r *lease.HoldRecord) error {
+		r.Sources = slices.DeleteFunc(r.Sources, func(s lease.AlertSource) bool { return s.Name == name })
+		if len(r.Sources) >= lease.SourceLimit || len(alertServerKey(name)) > keyLimit {
 			return ErrInvalid
 		}
 		r.Sources = append(r.Sources, c.Source)
-		slices.SortFunc(r.Sources, func(a, b hold.AlertSource) int { return cmp.Compare(a.Name, b.Name) })
+		slices.SortFunc(r.Sources, func(a, b lease.AlertSource) int { return cmp.Compare(a.Name, b.Name) })
 		return nil
 	})
 	if err != nil || c.Server.URL == "" {
@@ -114,11 +114,11 @@ func putAlerts(e entry, c AlertsPut) error {
 }
 
 func deleteAlerts(e entry, c HoldRef) error {
-	err := changeHolds(e, func(r *hold.HoldRecord) error {
+	err := changeHolds(e, func(r *lease.HoldRecord) error {
 		if r.Source(c.Name) == nil {
 			return ErrNotFound
 		}
-		r.Sources = slices.DeleteFunc(r.Sources, func(s hold.AlertSource) bool { return s.Name == c.Name })
+		r.Sources = slices.DeleteFunc(r.Sources, func(s lease.AlertSource) bool { return s.Name == c.Name })
 		return nil
 	})
 	if err != nil {
@@ -131,7 +131,7 @@ func deleteAlerts(e entry, c HoldRef) error {
 }
 
 func noteAlerts(e entry, c AlertsSeen) error {
-	return changeHolds(e, func(r *hold.HoldRecord) error {
+	return changeHolds(e, func(r *lease.HoldRecord) error {
 		s := r.Source(c.Name)
 		if s == nil || s.SetAt != c.SetAt {
 			return ErrConflict
@@ -143,17 +143,17 @@ func noteAlerts(e entry, c AlertsSeen) error {
 
 // restoreHold adds a backup's blackout or source, unless the new cluster has one of that name. It ignores the limits, since a
 // restore must lose none.
-func restoreHold(e entry, s backupfile.Setting) error {
+func restoreHold(e entry, s export.Setting) error {
 	if s.Blackout == nil && s.Alerts == nil {
 		return nil
 	}
-	return changeHolds(e, func(r *hold.HoldRecord) error {
+	return changeHolds(e, func(r *lease.HoldRecord) error {
 		if s.Blackout != nil && r.Blackout(s.Blackout.Name) == nil {
-			r.Blackouts = append(r.Blackouts, hold.Blackout{Blackout: *s.Blackout, By: s.By})
+			r.Blackouts = append(r.Blackouts, lease.Blackout{Blackout: *s.Blackout, By: s.By})
 		}
 		if s.Alerts != nil && r.Source(s.Alerts.Name) == nil {
-			unknown := hold.AlertsSeen{Error: "a backup has no URL", Since: e.at}
-			r.Sources = append(r.Sources, hold.AlertSource{AlertSource: *s.Alerts, By: s.By, SetAt: e.at, Seen: unknown})
+			unknown := lease.AlertsSeen{Error: "a backup has no URL", Since: e.at}
+			r.Sources = append(r.Sources, lease.AlertSource{AlertSource: *s.Alerts, By: s.By, SetAt: e.at, Seen: unknown})
 		}
 		return nil
 	})

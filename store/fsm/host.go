@@ -3,9 +3,9 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // The commands for patches and reboots. Their turns use the commands of an upgrade.
@@ -102,7 +102,7 @@ func Replaces(u, before *model.Upgrade) bool {
 	}
 	verifying := !slices.ContainsFunc(before.Members, lags)
 	return !slices.ContainsFunc(before.Members, func(row model.Progress) bool {
-		unfinished := lags(row) || dispatch.LeftBehind(row) || verifying && !row.Verified
+		unfinished := lags(row) || spec.LeftBehind(row) || verifying && !row.Verified
 		return unfinished && u.Member(row.ID) == nil && !slices.Contains(u.Options.Exclude, row.ID)
 	})
 }

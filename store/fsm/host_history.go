@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/evidence"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // OpHostObserve records the state of a host.

@@ -3,8 +3,8 @@ package fsm
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
 )
 
 func TestGate_Identity(t *testing.T) {

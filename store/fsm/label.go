@@ -3,8 +3,8 @@ package fsm
 import (
 	"maps"
 
-	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/label"
 )
 
 // OpHostsLabel changes the labels of hosts.

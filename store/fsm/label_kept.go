@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/label"
 )
 
 // keptLabels are the labels of a host that is no member. They wait for a member with its name.

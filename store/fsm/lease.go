@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // OpTurnLease grants a turn in a patch or a reboot whose hosts may go beside others.
@@ -106,8 +106,8 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 
 func leaseTurn(e entry, c TurnLease) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		free := kind.Dispatched(u) && mayTakeTurn(e, u) && dispatch.FreeTurns(u) > 0
-		if !free || !dispatch.DueForTurn(u, *p) || c.Attempt != p.Attempt+1 {
+		free := kind.Dispatched(u) && mayTakeTurn(e, u) && spec.FreeTurns(u) > 0
+		if !free || !spec.DueForTurn(u, *p) || c.Attempt != p.Attempt+1 {
 			return ErrConflict
 		}
 		if err := mayLease(e, lease.Lease{Run: u}, c.Seen, c.Member); err != nil {

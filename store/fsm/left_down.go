@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // This file stores the services that runs have left down. Backups leave them out, since a restored cluster has other members.

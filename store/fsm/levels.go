@@ -4,7 +4,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/internal/fieldlevel"
+	"github.com/theseusd/theseus/store/fsm/codec"
 )
 
 // This file holds what Apply does differently at each protocol level. A command's level is in its
@@ -149,13 +149,13 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < stageLevel(w.Stage) {
 		w.Stage = model.HostInstalling
 	}
-	return fieldlevel.StripLater(w, level)
+	return codec.StripLater(w, level)
 }
 
 // InstanceAt returns an instance without those facts about its cluster that a protocol level lacks. The first
 // such facts have EstateLevel, and older fields stay at any level.
 func InstanceAt(level int, in model.Instance) model.Instance {
-	return fieldlevel.StripLater(in, max(level, EstateLevel-1))
+	return codec.StripLater(in, max(level, EstateLevel-1))
 }
 
 // HasIdentity reports whether an instance uses a field of IdentityLevel.

@@ -1,8 +1,8 @@
 package fsm
 
 import (
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // roleOf classifies the transcript line of a command that has been applied to u. row is nil if it is about no member.

@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
 )
 
 // The commands of a maintenance.

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/migrated"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // The record of the data's migrations outlasts the upgrades that ran them. It is first stored at its first change. Every
@@ -56,7 +56,7 @@ func recordMigration(e entry, u *model.Upgrade, name string, state model.Migrati
 		one.Undo = m.Undo
 	}
 	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
-		return migrated.SetMigration(r, one)
+		return release.SetMigration(r, one)
 	})
 }
 
@@ -83,7 +83,7 @@ func recordRequired(e entry, u *model.Upgrade) error {
 		left.Migrations = slices.DeleteFunc(slices.Clone(left.Migrations), func(m model.Migration) bool {
 			return slices.Contains(u.Migrated, m.Name)
 		})
-		return migrated.RequireMigrations(r, left)
+		return release.RequireMigrations(r, left)
 	})
 }
 
@@ -100,7 +100,7 @@ func recordAbandoned(e entry, u *model.Upgrade) error {
 	return recordRequired(e, u)
 }
 
-// visitMigrationRecord visits the backup's record of the kind backupfile.Migrations, if the cluster keeps one.
+// visitMigrationRecord visits the backup's record of the kind export.Migrations, if the cluster keeps one.
 func (v *View) visitMigrationRecord(do func(key, value []byte) error) error {
 	r, err := v.MigrationRecord()
 	if err != nil || r.Since == "" {
@@ -110,17 +110,17 @@ func (v *View) visitMigrationRecord(do func(key, value []byte) error) error {
 	if err != nil {
 		return err
 	}
-	return do([]byte(backupfile.MigrationsKey), value)
+	return do([]byte(export.MigrationsKey), value)
 }
 
 // restoreMigrationRecord replaces the record with that of the restore in progress.
 func restoreMigrationRecord(e entry, from model.BackupHeader, version string) error {
-	place := backupfile.Record{Bucket: backupfile.Migrations, Key: []byte(backupfile.MigrationsKey)}.Place()
+	place := export.Record{Bucket: export.Migrations, Key: []byte(export.MigrationsKey)}.Place()
 	backedUp, _, err := get[model.MigrationRecord](e.tx, bucketRestore, place)
 	if err != nil {
 		return err
 	}
 	return changeMigrationRecord(e, func(model.MigrationRecord) model.MigrationRecord {
-		return migrated.RestoredMigrations(backedUp, from, version)
+		return release.RestoredMigrations(backedUp, from, version)
 	})
 }

@@ -1,11 +1,8 @@
 package fsm
 
-import (
-	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/outbox"
-)
+import "github.com/theseusd/theseus/model"
 
-// Commands for notifications. See store/fsm/outbox.
+// Commands for notifications. See store/fsm.
 const (
 	OpReceiverPut    Op = "receiver.put"
 	OpReceiverDelete Op = "receiver.delete"
@@ -44,7 +41,7 @@ func putReceiver(e entry, c ReceiverPut) error {
 	if was != c.Was {
 		return ErrExists
 	}
-	if err := e.changeOutbox(ErrConflict, func(b *outbox.OutboxRecord) bool { return b.Put(c.Receiver) }); err != nil {
+	if err := e.changeOutbox(ErrConflict, func(b *OutboxRecord) bool { return b.Put(c.Receiver) }); err != nil {
 		return err
 	}
 	return closeGap(e, model.GapReceiver, c.Receiver.Name)
@@ -62,7 +59,7 @@ type NoticePut struct {
 
 // NoticeEnd records the result of a delivery attempt.
 type NoticeEnd struct {
-	outbox.SendAttempt
+	SendAttempt
 	Error string `json:"error,omitempty"` // "" if delivered
 	Last  bool   `json:"last,omitempty"`  // no more retries
 }
@@ -71,18 +68,18 @@ func noticeOps() map[Op]op {
 	return map[Op]op{
 		OpReceiverPut: with(putReceiver, ReceiverPut{Receiver: model.Receiver{Name: "sample"}}).from(6),
 		OpReceiverDelete: with(func(e entry, c ReceiverDelete) error {
-			return e.changeOutbox(ErrNotFound, func(b *outbox.OutboxRecord) bool { return b.Delete(c.Name) })
+			return e.changeOutbox(ErrNotFound, func(b *OutboxRecord) bool { return b.Delete(c.Name) })
 		}, ReceiverDelete{Name: "sample"}).from(6),
 		OpNoticePut: with(func(e entry, c NoticePut) error {
 			c.Notice.At = e.at
-			return e.changeOutbox(ErrExists, func(b *outbox.OutboxRecord) bool { return b.Add(c.Notice) })
+			return e.changeOutbox(ErrExists, func(b *OutboxRecord) bool { return b.Add(c.Notice) })
 		}, NoticePut{Notice: model.Notice{ID: "sample"}}).from(6),
-		OpNoticeClaim: with(func(e entry, c outbox.SendAttempt) error {
-			return e.changeOutbox(ErrConflict, func(b *outbox.OutboxRecord) bool { return b.Claim(c, e.at) })
-		}, outbox.SendAttempt{ID: "sample"}).from(6),
+		OpNoticeClaim: with(func(e entry, c SendAttempt) error {
+			return e.changeOutbox(ErrConflict, func(b *OutboxRecord) bool { return b.Claim(c, e.at) })
+		}, SendAttempt{ID: "sample"}).from(6),
 		OpNoticeEnd: with(func(e entry, c NoticeEnd) error {
-			return e.changeOutbox(ErrConflict, func(b *outbox.OutboxRecord) bool { return b.End(c.SendAttempt, e.at, c.Error, c.Last) })
-		}, NoticeEnd{SendAttempt: outbox.SendAttempt{ID: "sample"}}).from(6),
+			return e.changeOutbox(ErrConflict, func(b *OutboxRecord) bool { return b.End(c.SendAttempt, e.at, c.Error, c.Last) })
+		}, NoticeEnd{SendAttempt: SendAttempt{ID: "sample"}}).from(6),
 	}
 }
 
@@ -90,8 +87,8 @@ var keyOutbox = []byte("outbox")
 
 // changeOutbox applies change to the outbox and stores the result. If change returns false, nothing is stored
 // and changeOutbox returns the error passed as no.
-func (e entry) changeOutbox(no error, change func(*outbox.OutboxRecord) bool) error {
-	b, _, err := get[outbox.OutboxRecord](e.tx, bucketRecords, keyOutbox)
+func (e entry) changeOutbox(no error, change func(*OutboxRecord) bool) error {
+	b, _, err := get[OutboxRecord](e.tx, bucketRecords, keyOutbox)
 	if err != nil {
 		return err
 	}
@@ -102,7 +99,7 @@ func (e entry) changeOutbox(no error, change func(*outbox.OutboxRecord) bool) er
 }
 
 // Outbox returns the receivers, with their secrets, and the newest notifications.
-func (p Past) Outbox() (outbox.OutboxRecord, error) {
-	b, _, err := get[outbox.OutboxRecord](p.tx, bucketRecords, keyOutbox)
+func (p Past) Outbox() (OutboxRecord, error) {
+	b, _, err := get[OutboxRecord](p.tx, bucketRecords, keyOutbox)
 	return b, err
 }

@@ -4,11 +4,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // The commands that record a manifest's prepare, unprepare and finalize. Each of those runs once, on one host.
@@ -77,7 +77,7 @@ func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) b
 		part := *u
 		part.Members = slices.DeleteFunc(slices.Clone(u.Members), func(row model.Progress) bool { return elsewhere(row.ID) })
 		// A run that waits for days must not keep a service prepared that another owner has prepared.
-		keeps := u.Turn != nil || !dispatch.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
+		keeps := u.Turn != nil || !spec.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
 		migrates := len(part.Members) > 0 && KeepsPrepared(u, prep.Service)
 		return migrates || keeps && NeedsPreparation(prep.Service, &part, nil, members)
 	})
@@ -162,7 +162,7 @@ func beginFinalize(e entry, u *model.Upgrade, note string) {
 	}
 	u.Finalize.Run, u.Finalize.Note = u.Runs, note
 	if u.NoReturn == nil {
-		u.NoReturn = &model.NoReturn{At: e.at, Reason: pass.FinalizeText(u, pass.Unfinalized(u))}
+		u.NoReturn = &model.NoReturn{At: e.at, Reason: service.FinalizeText(u, service.Unfinalized(u))}
 	}
 }
 
@@ -171,13 +171,13 @@ func noteFinalize(e entry, c ServiceFinalize) error {
 	var completion string
 	err := changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		switch {
-		case u.Runs != c.Run || !u.Finalizing() || pass.Unfinalized(u) != c.Service:
+		case u.Runs != c.Run || !u.Finalizing() || service.Unfinalized(u) != c.Service:
 			return ErrConflict
 		case c.Failure != "":
 			u.Phase, u.Since, u.Ended, u.Final, u.Wait = model.PhaseFailed, e.at, e.at, c.Failure, model.Wait{}
 		default:
 			u.Finalize.Done = append(slices.Clone(u.Finalize.Done), c.Service)
-			completes, completion = pass.Unfinalized(u) == "", u.Finalize.Note
+			completes, completion = service.Unfinalized(u) == "", u.Finalize.Note
 		}
 		return nil
 	})

@@ -3,9 +3,9 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service/outage"
 )
 
 // The leader moves an outage from stage to stage, and each host reports on its work in a stage. Package outage has the

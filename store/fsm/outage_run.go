@@ -3,9 +3,9 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service/outage"
 )
 
 // This file has the effects of other commands on an outage. An upgrade has none below DataLevel.

@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // A host may still be behind after a service upgrade has finished. When such an upgrade is unstaged, or the

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // This file has the parts of a try's result that only a patch has.
@@ -16,7 +16,7 @@ func (v *View) LeftOutReasons(u *model.Upgrade) (all model.LeftOutReasons, err e
 	if err != nil {
 		return all, err
 	}
-	all.Withheld = hostrun.EntriesAmong(u, withheld)
+	all.Withheld = patch.EntriesAmong(u, withheld)
 	all.KeptBack = map[string]map[string]string{}
 	for _, row := range u.Members {
 		if row.Host == nil || len(row.Host.LeftOut) == 0 {
@@ -46,13 +46,13 @@ func (v *View) keptBack(member string, packages []string) (map[string]string, er
 // keepUpdates is called before a new try replaces the rows of a patch. A host that has failed may have kept some updates,
 // which its next turn does not list again.
 func keepUpdates(u *model.Upgrade) {
-	if !hostrun.IsPatch(u) {
+	if !patch.IsPatch(u) {
 		return
 	}
 	all := map[string]model.KeptUpdates{}
 	maps.Copy(all, u.Kept)
 	for _, row := range u.Members {
-		installed := hostrun.Installed(row)
+		installed := patch.Installed(row)
 		observed := len(installed) > 0 && row.Host.Stage == "" // a turn that was given up has only its plan
 		if row.Step != model.StepFailed || !observed {
 			continue

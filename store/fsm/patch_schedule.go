@@ -5,9 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/outbox"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // The commands of the patch schedule.
@@ -108,7 +107,7 @@ func nextTry(e entry, name, closes string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if b.retriesPatches && hostrun.Retriable(up) {
+	if b.retriesPatches && patch.Retriable(up) {
 		return up.ScheduledTry + 1, nil
 	}
 	progress, err := NewView(e.tx).ScheduleProgress(name)
@@ -131,7 +130,7 @@ func notePatchAttempt(e entry, c PatchAttempt) error {
 	}
 	if n := c.Notice; n != nil {
 		n.At = e.at
-		if err := e.changeOutbox(nil, func(b *outbox.OutboxRecord) bool { return b.Add(*n) }); err != nil {
+		if err := e.changeOutbox(nil, func(b *OutboxRecord) bool { return b.Add(*n) }); err != nil {
 			return err
 		}
 	}

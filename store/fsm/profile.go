@@ -10,10 +10,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/internal/text/strictjson"
-	"github.com/theseusd/theseus/store/fsm/changes"
-	"github.com/theseusd/theseus/store/fsm/fault"
-	"github.com/theseusd/theseus/store/fsm/profiles"
-
 	"github.com/theseusd/theseus/model"
 )
 
@@ -91,14 +87,14 @@ func dataOps() map[Op]op {
 }
 
 func createProfile(e entry, c ProfileCreate) error {
-	if profiles.ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
+	if ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrExists
 	}
 	return e.storeProfile(c.Profile)
 }
 
 func putProfile(e entry, c ProfilePut) error {
-	if !profiles.ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
+	if !ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrNotFound
 	}
 	return e.storeProfile(c.Profile)
@@ -116,16 +112,16 @@ func changeProfile(e entry, c ProfileChange) error {
 }
 
 func deleteProfile(e entry, c ProfileDelete) error {
-	if !profiles.ProfilesIn(e.tx).Has([]byte(c.Name)) {
+	if !ProfilesIn(e.tx).Has([]byte(c.Name)) {
 		return ErrNotFound
 	}
-	e.note(bucketProfiles, []byte(c.Name), changes.Deleted)
-	return profiles.ProfilesIn(e.tx).Delete([]byte(c.Name))
+	e.note(bucketProfiles, []byte(c.Name), Deleted)
+	return ProfilesIn(e.tx).Delete([]byte(c.Name))
 }
 
 func setParam(e entry, c ParamSet) error {
 	return changeParam(e, c.Profile, c.Key, func(params map[string]any) error {
-		params[c.Key] = fault.FaultyParam(c.Value)
+		params[c.Key] = FaultyParam(c.Value)
 		return nil
 	})
 }
@@ -248,12 +244,12 @@ func value(raw json.RawMessage) (v any, err error) {
 type opened struct {
 	model.Profile
 	keys  []string
-	split *profiles.ProfileParams // nil if the whole profile is loaded
+	split *ProfileParams // nil if the whole profile is loaded
 }
 
 // openProfile loads a profile in order to change the given params.
 func openProfile(tx *bolt.Tx, name string, keys ...string) (*opened, error) {
-	split := profiles.ProfilesIn(tx).Params([]byte(name))
+	split := ProfilesIn(tx).Params([]byte(name))
 	if split == nil || slices.ContainsFunc(keys, func(key string) bool { return !split.Takes(key) }) {
 		p, err := must[model.Profile](tx, bucketProfiles, []byte(name))
 		p.Fill()
@@ -287,15 +283,15 @@ func (p *opened) keep(e entry) error {
 			return err
 		}
 	}
-	e.note(bucketProfiles, []byte(p.Name), changes.Updated)
+	e.note(bucketProfiles, []byte(p.Name), Updated)
 	return nil
 }
 
 // storeProfile stores a whole profile and updates the change feed, like entry.put.
 func (e entry) storeProfile(p model.Profile) error {
-	action := changes.Updated
-	if !profiles.ProfilesIn(e.tx).Has([]byte(p.Name)) {
-		action = changes.Created
+	action := Updated
+	if !ProfilesIn(e.tx).Has([]byte(p.Name)) {
+		action = Created
 	}
 	if err := writeProfile(e.tx, p); err != nil {
 		return err
@@ -314,8 +310,8 @@ func writeProfile(tx *bolt.Tx, p model.Profile) error {
 	if err != nil {
 		return fmt.Errorf("write profile %s: %w", p.Name, err)
 	}
-	table := profiles.ProfilesIn(tx)
-	if len(raw) > profiles.WholeProfile && len(p.Params) > 0 {
+	table := ProfilesIn(tx)
+	if len(raw) > WholeProfile && len(p.Params) > 0 {
 		b, err := behaviourIn(tx)
 		if err != nil {
 			return err

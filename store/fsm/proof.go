@@ -3,8 +3,8 @@ package fsm
 import (
 	"errors"
 
-	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // OpHostProof stores a host's record of the versions that it has run.
@@ -13,7 +13,7 @@ const OpHostProof Op = "host.proof"
 // HostProof is the body of OpHostProof. It is refused unless the record has the revision of the stored one.
 type HostProof struct {
 	Member string      `json:"member"`
-	Host   proof.Proof `json:"host"`
+	Host   patch.Proof `json:"host"`
 	// Withhold holds the versions that another tool has taken back on that host.
 	Withhold []model.Withheld `json:"withhold,omitempty"`
 }
@@ -21,8 +21,8 @@ type HostProof struct {
 func proofKey(member string) []byte { return []byte("host-proof/" + member) }
 
 // HostProof returns the record of a member's host, or the zero Host. Backups leave it out.
-func (v *View) HostProof(member string) (proof.Proof, error) {
-	h, _, err := get[proof.Proof](v.tx, bucketRecords, proofKey(member))
+func (v *View) HostProof(member string) (patch.Proof, error) {
+	h, _, err := get[patch.Proof](v.tx, bucketRecords, proofKey(member))
 	return h, err
 }
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/upgrader/table/drawn"
+	"github.com/theseusd/theseus/internal/testrig/drawn"
 )
 
 // A command is described by the comment of its constant, or else by that of its body's type.

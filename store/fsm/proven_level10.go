@@ -4,12 +4,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/model/spec"
 )
 
-// At protocol level 10 a run proves its versions for its schedule. From ServingLevel on, each host's proof.Proof replaces that list,
+// At protocol level 10 a run proves its versions for its schedule. From ServingLevel on, each host's patch.Proof replaces that list,
 // and a first host takes its entries over.
 
 // Proven holds the last version of each package that has passed a bake, by the release and architecture of the hosts.
@@ -46,7 +46,7 @@ func (p Proven) with(later Proven) Proven {
 }
 
 func spreadsProven(u *model.Upgrade) bool {
-	return hostrun.Purpose(u) == model.PatchCatchUp || u.Bake != nil && u.Bake.Over
+	return patch.Purpose(u) == model.PatchCatchUp || u.Bake != nil && u.Bake.Over
 }
 
 // noteProven records the versions of a bake that is over. At a later level the first hosts have read the list by then.
@@ -64,7 +64,7 @@ func (p *ScheduleProgress) noteReached(b behaviour, u *model.Upgrade) {
 		return
 	}
 	for _, row := range u.Members {
-		if !lags(row) && !dispatch.LeftBehind(row) && !slices.Contains(p.Reached, row.ID) {
+		if !lags(row) && !spec.LeftBehind(row) && !slices.Contains(p.Reached, row.ID) {
 			p.Reached = append(p.Reached, row.ID)
 		}
 	}
@@ -72,5 +72,5 @@ func (p *ScheduleProgress) noteReached(b behaviour, u *model.Upgrade) {
 
 // ownsBakeTime reports whether a repeated run keeps the time of its bake. At a later level, that of a patch is with its versions.
 func ownsBakeTime(b behaviour, u *model.Upgrade) bool {
-	return !b.provesVersions || !hostrun.Updates(u)
+	return !b.provesVersions || !patch.Updates(u)
 }

@@ -6,9 +6,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/evidence"
+	"github.com/theseusd/theseus/model/target"
 )
 
 // OpReceiptPut adds the receipt of an upgrade.

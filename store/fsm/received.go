@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // This file stores the updates that each host has received. Backups leave them out, since a restored cluster has other members.
@@ -14,7 +14,7 @@ func receivedKey(member string) []byte { return []byte("received/" + member) }
 
 // Received returns the installations of members' hosts by their IDs, with those of the open runs. Below ServingLevel they
 // follow from the history.
-func (v *View) Received(members ...string) (map[string]received.Received, error) {
+func (v *View) Received(members ...string) (map[string]patch.Received, error) {
 	serving, err := atServingLevel(v)
 	if err != nil || len(members) == 0 {
 		return nil, err
@@ -32,9 +32,9 @@ func (v *View) Received(members ...string) (map[string]received.Received, error)
 			runs = slices.Insert(slices.Clip(runs), 0, &history[i])
 		}
 	}
-	all := map[string]received.Received{}
+	all := map[string]patch.Received{}
 	for _, id := range members {
-		h, _, err := get[received.Received](v.tx, bucketRecords, receivedKey(id))
+		h, _, err := get[patch.Received](v.tx, bucketRecords, receivedKey(id))
 		if err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func noteReceived(e entry, u *model.Upgrade) error {
 		return err
 	}
 	for _, row := range u.Members {
-		old, _, err := get[received.Received](e.tx, bucketRecords, receivedKey(row.ID))
+		old, _, err := get[patch.Received](e.tx, bucketRecords, receivedKey(row.ID))
 		if err != nil {
 			return err
 		}

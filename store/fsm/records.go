@@ -10,17 +10,13 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
-	"github.com/theseusd/theseus/internal/estate/proof"
-	"github.com/theseusd/theseus/internal/estate/received"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
-	"github.com/theseusd/theseus/store/fsm/changes"
-	"github.com/theseusd/theseus/store/fsm/fault"
-	"github.com/theseusd/theseus/store/fsm/profiles"
-	"github.com/theseusd/theseus/store/fsm/skim"
+	"github.com/theseusd/theseus/model/evidence"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/store/export"
+	"github.com/theseusd/theseus/store/fsm/codec"
 )
 
 // The records are JSON values in flat buckets. Singleton records are stored by name in bucketRecords; every
@@ -34,16 +30,16 @@ var (
 	bucketInvites  = []byte("invites")  // join tokens
 	bucketUsers    = []byte("users")
 	bucketTokens   = []byte("tokens")
-	bucketProfiles = profiles.ProfileBucket // read by recordIn and eachRecord, written by entry.storeProfile
-	bucketHistory  = []byte("history")      // upgrades that ended, newest first
-	bucketRuns     = []byte("runs")         // see runParts
+	bucketProfiles = ProfileBucket     // read by recordIn and eachRecord, written by entry.storeProfile
+	bucketHistory  = []byte("history") // upgrades that ended, newest first
+	bucketRuns     = []byte("runs")    // see runParts
 	bucketJobs     = []byte("jobs")
 	bucketAudit    = []byte("audit")  // the audit trail, in chains
 	bucketChains   = []byte("chains") // the last line of each chain
 	bucketActs     = []byte("acts")   // audit lines that are not chained yet
 	bucketReceipts = []byte("receipts")
-	bucketEvidence = []byte(backupfile.Evidence) // see package evidence
-	bucketWithheld = []byte(backupfile.Withheld)
+	bucketEvidence = []byte(export.Evidence) // see package evidence
+	bucketWithheld = []byte(export.Withheld)
 	bucketRestore  = []byte("restore") // records of a backup that are not swapped in yet
 	bucketAnswers  = []byte("answers") // request id to answer
 	bucketOrder    = []byte("order")   // eviction order of the answers
@@ -63,13 +59,13 @@ func Buckets() [][]byte {
 	return [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketUsers, bucketTokens,
 		bucketProfiles, bucketHistory, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
 		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, bucketEvidence,
-		bucketWithheld, profiles.ParamsBucket}
+		bucketWithheld, ParamsBucket}
 }
 
 // recordIn returns a record's JSON, or nil if it does not exist.
 func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 	if bytes.Equal(bucket, bucketProfiles) {
-		return profiles.ProfilesIn(tx).Get(key)
+		return ProfilesIn(tx).Get(key)
 	}
 	return tx.Bucket(bucket).Get(key)
 }
@@ -77,7 +73,7 @@ func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 // eachRecord iterates over a bucket in key order.
 func eachRecord(tx *bolt.Tx, bucket []byte, do func(key, raw []byte) error) error {
 	if bytes.Equal(bucket, bucketProfiles) {
-		return profiles.ProfilesIn(tx).Each(nil, func(p profiles.ProfileEntry) (bool, error) { return true, do(p.Name, p.Record()) })
+		return ProfilesIn(tx).Each(nil, func(p ProfileEntry) (bool, error) { return true, do(p.Name, p.Record()) })
 	}
 	return tx.Bucket(bucket).ForEach(do)
 }
@@ -92,7 +88,7 @@ func get[R any](tx *bolt.Tx, bucket, key []byte) (r R, ok bool, err error) {
 }
 
 func decodeRecord(bucket, key, raw []byte, r any) error {
-	raw, err := fault.FaultyRead(bucket, raw)
+	raw, err := FaultyRead(bucket, raw)
 	switch {
 	case err != nil:
 	case !cached(bucket, key, raw):
@@ -141,9 +137,9 @@ func put(tx *bolt.Tx, bucket, key []byte, r any) error {
 // put stores a record and adds it to the change feed. All user-visible records are written through put and
 // drop.
 func (e entry) put(bucket, key []byte, r any) error {
-	action := changes.Updated
+	action := Updated
 	if e.tx.Bucket(bucket).Get(key) == nil {
-		action = changes.Created
+		action = Created
 	}
 	if err := put(e.tx, bucket, key, r); err != nil {
 		return err
@@ -154,7 +150,7 @@ func (e entry) put(bucket, key []byte, r any) error {
 
 func (e entry) drop(bucket, key []byte) error {
 	if e.tx.Bucket(bucket).Get(key) != nil {
-		e.note(bucket, key, changes.Deleted)
+		e.note(bucket, key, Deleted)
 	}
 	return e.tx.Bucket(bucket).Delete(key)
 }
@@ -251,15 +247,15 @@ func (v *View) Check() error {
 		func() error { return readable[model.Withheld](tx, bucketWithheld) },
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
-		func() error { _, err := listPrefix[received.Received](tx, bucketRecords, receivedKey("")); return err },
+		func() error { _, err := listPrefix[patch.Received](tx, bucketRecords, receivedKey("")); return err },
 		func() error { _, err := v.LeftDown(); return err },
 		func() error { _, err := v.AlertServers(); return err },
-		func() error { _, err := listPrefix[[]proof.Approval](tx, bucketRecords, keyRunApprovals); return err },
+		func() error { _, err := listPrefix[[]patch.Approval](tx, bucketRecords, keyRunApprovals); return err },
 		func() error { _, err := v.Troubles(); return err },
 		func() error { _, err := v.MigrationRecord(); return err },
 		func() error { _, err := v.ServiceData(); return err },
 		func() error { _, err := v.settings(); return err },
-		func() error { _, err := listPrefix[proof.Proof](tx, bucketRecords, proofKey("")); return err },
+		func() error { _, err := listPrefix[patch.Proof](tx, bucketRecords, proofKey("")); return err },
 		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },
 		func() error { _, err := v.estate(); return err },
 		func() error { _, err := v.Preparations(); return err },
@@ -279,9 +275,9 @@ func (v *View) Check() error {
 
 // readable returns an error unless every record in a bucket can be decoded.
 func readable[R any](tx *bolt.Tx, bucket []byte) error {
-	form := skim.FormOf[R]()
+	form := codec.FormOf[R]()
 	return eachRecord(tx, bucket, func(k, raw []byte) error {
-		if seen, err := fault.FaultyRead(bucket, raw); err == nil && form.Fits(seen) {
+		if seen, err := FaultyRead(bucket, raw); err == nil && form.Fits(seen) {
 			return nil
 		}
 		var r R

@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // haltForRemoval fails the begun turn of a member that is being removed, and keeps its failure beyond its row: the run's own

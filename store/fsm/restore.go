@@ -8,7 +8,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // RestoreBegin starts restoring a backup into a new cluster. It drops any uncommitted restore.
@@ -20,9 +20,9 @@ type RestoreBegin struct {
 
 // RestorePut adds records to a restore. Have is the number of records that the restore must already hold.
 type RestorePut struct {
-	ID      string              `json:"id"`
-	Have    int                 `json:"have"`
-	Records []backupfile.Record `json:"records"`
+	ID      string          `json:"id"`
+	Have    int             `json:"have"`
+	Records []export.Record `json:"records"`
 }
 
 // RestoreCommit replaces the cluster's records with the restored ones, if all have arrived and the cluster is
@@ -119,13 +119,13 @@ func putRestore(e entry, c RestorePut) error {
 		if !backedUp([]byte(one.Bucket)) || len(one.Key) == 0 || long || len(one.Value) == 0 {
 			return ErrInvalid
 		}
-		if one.Bucket == backupfile.Settings {
-			if _, err := backupfile.ReadSetting(one); err != nil || !b.keepsSetUp {
+		if one.Bucket == export.Settings {
+			if _, err := export.ReadSetting(one); err != nil || !b.keepsSetUp {
 				return ErrInvalid
 			}
 		}
-		if one.Bucket == backupfile.Migrations {
-			if err := backupfile.CheckMigrations(one); err != nil || !b.recordsMigrations {
+		if one.Bucket == export.Migrations {
+			if err := export.CheckMigrations(one); err != nil || !b.recordsMigrations {
 				return ErrInvalid
 			}
 		}
@@ -155,7 +155,7 @@ func commitRestore(e entry, c RestoreCommit) error {
 	if err != nil {
 		return err
 	}
-	for _, bucket := range append(backupfile.RecordKinds(), string(bucketTokens), string(bucketJobs)) {
+	for _, bucket := range append(export.RecordKinds(), string(bucketTokens), string(bucketJobs)) {
 		if !hasBucket(bucket) {
 			continue
 		}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // This file records the result of a try before later commands overwrite its sources. See model.RunResult.

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // OpRunAmend makes an open patch follow its schedule.
@@ -28,7 +28,7 @@ type RunAmend struct {
 
 func amendRun(e entry, c RunAmend) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !hostrun.IsPatch(u) || u.Runs != c.Run || u.Status() != "working" || !sameJSON(u.Options, c.Before) {
+		if !patch.IsPatch(u) || u.Runs != c.Run || u.Status() != "working" || !sameJSON(u.Options, c.Before) {
 			return ErrConflict
 		}
 		if c.Stop {

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // ScheduleProgress is what a patch schedule knows beyond its runs, from IdentityLevel on. Backups leave it out.
@@ -35,7 +34,7 @@ type Opening struct {
 	CaughtUp bool   `json:"caught-up,omitempty"`
 	NoSearch bool   `json:"no-search,omitempty"` // a search has failed for another reason than its updates
 
-	KeptBack withheld.MissedTries `json:"kept-back,omitempty"`
+	KeptBack patch.MissedTries `json:"kept-back,omitempty"`
 }
 
 // SearchLimit is the number of failures after which an opening has no further search. After one more it has no further run.
@@ -72,14 +71,14 @@ func changeProgress(e entry, schedule string, change func(*ScheduleProgress)) er
 
 // changeProgressOf is changeProgress for the schedule that has started a run, if one has.
 func changeProgressOf(e entry, u *model.Upgrade, change func(*ScheduleProgress)) error {
-	if hostrun.Purpose(u) == "" {
+	if patch.Purpose(u) == "" {
 		return nil
 	}
 	return changeProgress(e, u.Archive.Hosts.Scheduled.Schedule, change)
 }
 
 func sameSchedule(a, b *model.Upgrade) bool {
-	if hostrun.Purpose(a) == "" || hostrun.Purpose(b) == "" {
+	if patch.Purpose(a) == "" || patch.Purpose(b) == "" {
 		return false
 	}
 	return a.Archive.Hosts.Scheduled.Schedule == b.Archive.Hosts.Scheduled.Schedule
@@ -96,7 +95,7 @@ func noteKeptBack(e entry, search *model.Upgrade, suspects []model.Withheld) err
 	return changeProgressOf(e, search, func(p *ScheduleProgress) {
 		for _, w := range suspects {
 			if p.Opening.KeptBack == nil {
-				p.Opening.KeptBack = withheld.MissedTries{}
+				p.Opening.KeptBack = patch.MissedTries{}
 			}
 			p.Opening.KeptBack[w.String()]++
 		}
@@ -108,8 +107,8 @@ func notePatchStarted(e entry, u *model.Upgrade, closes string) error {
 		p.Opening = p.In(closes)
 		p.Opening.Run = u.ID
 		p.Opening.GoesOn = false
-		if hostrun.Purpose(u) == model.PatchSearch {
-			p.Continues = hostrun.PatchID(u)
+		if patch.Purpose(u) == model.PatchSearch {
+			p.Continues = patch.PatchID(u)
 		}
 	})
 }
@@ -143,7 +142,7 @@ func notePatchStopped(e entry, u *model.Upgrade) error {
 // notePatchPhase draws the consequences of the phase that a run has entered.
 func notePatchPhase(e entry, u *model.Upgrade) error {
 	b, err := behaviourIn(e.tx)
-	if err != nil || !b.blames || !hostrun.Updates(u) {
+	if err != nil || !b.blames || !patch.Updates(u) {
 		return err
 	}
 	if u.Phase == model.PhaseFinished {
@@ -157,28 +156,28 @@ func notePatchPhase(e entry, u *model.Upgrade) error {
 	}
 	withholds := slices.ContainsFunc(all, func(w model.Withheld) bool { return w.Run == u.ID })
 	return changeProgressOf(e, u, func(p *ScheduleProgress) {
-		if hostrun.Purpose(u) == model.PatchRegular && !hostrun.Retriable(u) {
+		if patch.Purpose(u) == model.PatchRegular && !patch.Retriable(u) {
 			p.Trying = ""
 		}
 		if u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed {
 			p.noteReached(b, u)
-			p.endRun(b, u, withholds && dispatch.Halted(u) && !hostrun.RetriesFailed(u.Options))
+			p.endRun(b, u, withholds && spec.Halted(u) && !patch.RetriesFailed(u.Options))
 		}
 	})
 }
 
 // endRun records the result of a run. blamed is set if it has failed, and the next one will leave its suspects out.
 func (p *ScheduleProgress) endRun(b behaviour, u *model.Upgrade, blamed bool) {
-	purpose := hostrun.Purpose(u)
+	purpose := patch.Purpose(u)
 	switch {
 	case purpose != model.PatchRegular:
 	case b.provesVersions && u.Phase == model.PhaseFinished:
 		p.Continues = ""
-	case !dispatch.HadTurn(u):
-	case !dispatch.Halted(u):
+	case !spec.HadTurn(u):
+	case !spec.Halted(u):
 		p.Continues = ""
 	case u.Bake == nil: // its hosts may keep updates that have not baked
-		p.Continues = hostrun.PatchID(u)
+		p.Continues = patch.PatchID(u)
 	}
 	o := &p.Opening
 	if o.Run != u.ID {
@@ -188,14 +187,14 @@ func (p *ScheduleProgress) endRun(b behaviour, u *model.Upgrade, blamed bool) {
 	case blamed:
 		o.Failures++
 	case purpose == model.PatchCatchUp:
-		installed := slices.ContainsFunc(u.Members, func(row model.Progress) bool { return len(hostrun.Installed(row)) > 0 })
+		installed := slices.ContainsFunc(u.Members, func(row model.Progress) bool { return len(patch.Installed(row)) > 0 })
 		mayHaveMore := b.provesVersions && u.Phase == model.PhaseFinished && installed // from the downloads of a missed run
 		o.CaughtUp = !mayHaveMore
 	case purpose == model.PatchSearch:
 		o.NoSearch = u.Phase == model.PhaseFailed
 	}
-	advanced := dispatch.HadTurn(u) && !onlyLeftOut(u)
-	hostsLeft := u.Phase == model.PhaseFailed && advanced && !dispatch.Halted(u) // they may be ready later in the opening
+	advanced := spec.HadTurn(u) && !onlyLeftOut(u)
+	hostsLeft := u.Phase == model.PhaseFailed && advanced && !spec.Halted(u) // they may be ready later in the opening
 	o.GoesOn = o.Failures <= SearchLimit && (blamed || hostsLeft || purpose != model.PatchRegular)
 }
 
@@ -203,6 +202,6 @@ func (p *ScheduleProgress) endRun(b behaviour, u *model.Upgrade, blamed bool) {
 // That happens only from ServingLevel on.
 func onlyLeftOut(u *model.Upgrade) bool {
 	leftOut := func(row model.Progress) bool { return row.Host != nil && len(row.Host.NotAdmitted) > 0 }
-	installed := func(row model.Progress) bool { return len(hostrun.Installed(row)) > 0 }
+	installed := func(row model.Progress) bool { return len(patch.Installed(row)) > 0 }
 	return slices.ContainsFunc(u.Members, leftOut) && !slices.ContainsFunc(u.Members, installed)
 }

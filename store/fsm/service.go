@@ -3,10 +3,9 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/servicerestart"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // Commands used only by service upgrades. All other upgrade commands apply to both theseusd and services.
@@ -165,7 +164,7 @@ func noteServiceBackup(e entry, c ServiceBackup) error {
 
 func restartService(e entry, c ServiceRestart) error {
 	u := c.Upgrade
-	if kind.Of(&u) != &servicerestart.ServiceRestart || u.Phase != model.PhaseStaged {
+	if kind.Of(&u) != &kind.ServiceRestart || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
 	if _, err := mayAddRun(e, &u, c.Beside); err != nil {
@@ -188,7 +187,7 @@ func completeRun(e entry, c UpgradeComplete) error {
 	if unmigrated(&u) {
 		return ErrConflict
 	}
-	service := pass.Unfinalized(&u)
+	service := service.Unfinalized(&u)
 	if service == "" {
 		return markCompleted(e, c.ID, c.Note)
 	}

@@ -3,9 +3,9 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // This file keeps the list of the services' unfinished migrations. The data itself is the record of the finished ones.
@@ -75,7 +75,7 @@ func settleOwed(e entry, a model.Attempt) error {
 		if o.Service != a.Service || o.Name != a.Name {
 			return false
 		}
-		return o.Cluster == a.Cluster || !dataplan.HasCluster(o.Service, o.Cluster, estate.Members)
+		return o.Cluster == a.Cluster || !service.HasCluster(o.Service, o.Cluster, estate.Members)
 	})
 }
 
@@ -90,7 +90,7 @@ func forgetDropped(e entry, u *model.Upgrade) error {
 	if err != nil {
 		return err
 	}
-	dropped := dataplan.DroppedMigrations(u, estate.Members, d.Owed)
+	dropped := service.DroppedMigrations(u, estate.Members, d.Owed)
 	return dropOwed(e, func(o model.OwedMigration) bool { return slices.Contains(dropped, o) })
 }
 
@@ -127,7 +127,7 @@ func leaveMigrations(e entry, u *model.Upgrade) error {
 			continue
 		}
 		var clusters []string
-		for _, c := range dataplan.Clusters(u, m.Service, estate.Members) {
+		for _, c := range service.Clusters(u, m.Service, estate.Members) {
 			if c.InRun {
 				clusters = append(clusters, c.Cluster)
 			}

@@ -11,9 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
-	"github.com/theseusd/theseus/store/fsm/changes"
-	"github.com/theseusd/theseus/store/fsm/profiles"
+	"github.com/theseusd/theseus/store/export"
 )
 
 func atLevel(t testing.TB, level int) *commands {
@@ -148,8 +146,8 @@ func (c *commands) seen() string {
 		if err := v.Check(); err != nil {
 			return err
 		}
-		return eachBackedUp(v.tx, func(r backupfile.Record) error {
-			if r.Bucket != backupfile.Migrations { // earlier levels have no such record
+		return eachBackedUp(v.tx, func(r export.Record) error {
+			if r.Bucket != export.Migrations { // earlier levels have no such record
 				fmt.Fprintf(&all, "%s %s %s\n", r.Bucket, r.Key, r.Value)
 			}
 			return nil
@@ -175,7 +173,7 @@ func (c *commands) records() map[string]string {
 }
 
 // last returns the change feed of the last entry.
-func (c *commands) last() (noted []changes.Change) {
+func (c *commands) last() (noted []Change) {
 	c.t.Helper()
 	err := c.View(func(v *View) error {
 		all, err := v.Changes(c.next-2, 1)
@@ -196,7 +194,7 @@ func (c *commands) events() string { return fmt.Sprint(c.last()) }
 // mismatch.
 func (c *commands) missed(before map[string]string) string {
 	c.t.Helper()
-	now, noted := c.records(), map[string]changes.ChangeAction{}
+	now, noted := c.records(), map[string]ChangeAction{}
 	for _, one := range c.last() {
 		if noted[one.Key] != "" {
 			return one.Key + " is in two events"
@@ -205,14 +203,14 @@ func (c *commands) missed(before map[string]string) string {
 	}
 	for _, name := range []string{"a", "aa", "b", "none"} {
 		was, is := before[name], now[name]
-		want := changes.Updated
+		want := Updated
 		switch {
 		case was == is: // it may have been rewritten unchanged
 			continue
 		case was == "":
-			want = changes.Created
+			want = Created
 		case is == "":
-			want = changes.Deleted
+			want = Deleted
 		}
 		if noted[name] != want {
 			return fmt.Sprintf("the event of %s is %q, want %q", name, noted[name], want)
@@ -223,7 +221,7 @@ func (c *commands) missed(before map[string]string) string {
 
 func (c *commands) splits() (n int) {
 	_ = c.db.View(func(tx *bolt.Tx) error {
-		return tx.Bucket(profiles.ParamsBucket).ForEachBucket(func([]byte) error { n++; return nil })
+		return tx.Bucket(ParamsBucket).ForEachBucket(func([]byte) error { n++; return nil })
 	})
 	return n
 }
@@ -246,7 +244,7 @@ func TestDigest_CoversSplitParams(t *testing.T) {
 	c := atLevel(t, Level)
 	c.must(OpProfileCreate, ProfileCreate{Profile: large("p", 100)})
 	err := c.db.Update(func(tx *bolt.Tx) error {
-		params := profiles.ProfilesIn(tx).Params([]byte("p"))
+		params := ProfilesIn(tx).Params([]byte("p"))
 		digests := map[string]bool{}
 		for _, value := range []string{"1", "2", "11", "1"} {
 			if err := params.Put("param/00050", value); err != nil {

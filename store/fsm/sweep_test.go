@@ -15,7 +15,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/auditfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 // Frequent data writes do not evict the audit lines about the cluster.
@@ -89,11 +89,11 @@ func TestAudit_EvictsPerClass(t *testing.T) {
 	}
 	add(model.AuditData, 10, more)
 	early := c.verified()
-	add(model.AuditData, 10+more, auditfile.AuditKept-1)
-	add(model.AuditAdmin, 2*auditfile.AuditKept, 1)
+	add(model.AuditData, 10+more, export.AuditKept-1)
+	add(model.AuditAdmin, 2*export.AuditKept, 1)
 	now := c.verified()
 	all := now.Summaries(first)
-	if len(all) != 2 || all[0].Lines != 2 || all[0].Same != 1 || all[1].Lines != auditfile.AuditKept {
+	if len(all) != 2 || all[0].Lines != 2 || all[0].Same != 1 || all[1].Lines != export.AuditKept {
 		t.Errorf("got %+v", all)
 	}
 	if err := now.Continues(first); err == nil || !strings.Contains(err.Error(), "export more often") || strings.Contains(err.Error(), "admin") {
@@ -102,7 +102,7 @@ func TestAudit_EvictsPerClass(t *testing.T) {
 	if err := now.Continues(early); err != nil {
 		t.Errorf("after most lines were evicted: %v", err)
 	}
-	if _, err := auditfile.ReadTrail(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999 lines: older ones were deleted") {
+	if _, err := export.ReadTrail(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999 lines: older ones were deleted") {
 		t.Errorf("without the oldest remaining line: %v", err)
 	}
 }

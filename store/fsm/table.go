@@ -11,7 +11,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
 // The types of command. This list is the protocol between versions, and only grows.
@@ -137,11 +136,11 @@ type entry struct {
 	index uint64
 	op    Op
 	at    string
-	lines *[]Line            // transcript lines that the command adds
-	users *bool              // see Answer
-	feed  *changes.FeedEntry // collects the change feed; may be nil
-	trial bool               // the transaction will be rolled back
-	event model.LineEvent    // the event for the command's transcript line
+	lines *[]Line         // transcript lines that the command adds
+	users *bool           // see Answer
+	feed  *FeedEntry      // collects the change feed; may be nil
+	trial bool            // the transaction will be rolled back
+	event model.LineEvent // the event for the command's transcript line
 
 	rehearsal bool // nothing is added to the change feed
 }
@@ -223,7 +222,7 @@ func (t Table) apply(e entry, data []byte) (Answer, error) {
 	e.op = c.Op
 	e.at, e.lines, e.users = c.At, &lines, &a.Users
 	if !e.rehearsal {
-		e.feed = &changes.FeedEntry{Index: e.index}
+		e.feed = &FeedEntry{Index: e.index}
 	}
 	err = row.apply(e, c.Body)
 	word, ok := code(err)

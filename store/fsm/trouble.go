@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/outbox"
-)
+import "github.com/theseusd/theseus/model"
 
 // OpTroublesPut replaces the open troubles and queues the messages about the change. One command
 // does both, so a change of leader neither loses nor repeats a message.
@@ -42,7 +39,7 @@ func putTroubles(e entry, c TroublesPut) error {
 	if t.Revision != c.After {
 		return ErrConflict
 	}
-	err = e.changeOutbox(nil, func(b *outbox.OutboxRecord) (changed bool) {
+	err = e.changeOutbox(nil, func(b *OutboxRecord) (changed bool) {
 		for _, n := range c.Notices {
 			n.At = e.at
 			changed = b.Add(n) || changed

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // TurnRef names a member's attempt, to grant or withdraw its turn.
@@ -149,7 +149,7 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 	if u.Turn.Back {
 		return mayRollBack(e, u)
 	}
-	return mayTakeTurn(e, u) && !(kind.Dispatched(u) && dispatch.Halted(u))
+	return mayTakeTurn(e, u) && !(kind.Dispatched(u) && spec.Halted(u))
 }
 
 // mayTakeTurn reports whether members may be upgraded. That is allowed during the rollout. After the rollout,

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // UpgradeRef names an upgrade, for example to stop or unstage it.
@@ -292,7 +292,7 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return ErrConflict // a rollback is pending
 	case u.Outage.Active():
 		return ErrConflict // nothing would start the service again
-	case u.Phase == model.PhaseFinished && pass.Unfinalized(&u) != "":
+	case u.Phase == model.PhaseFinished && service.Unfinalized(&u) != "":
 		return ErrConflict // clearing would mark the upgrade completed before a service's finalize command has run
 	case !kind.Of(&u).MovesCluster && u.Turn != nil:
 		return ErrConflict // clearing would interrupt the turn of a host that is catching up

@@ -10,9 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/fault"
-	"github.com/theseusd/theseus/store/fsm/profiles"
-	"github.com/theseusd/theseus/store/fsm/skim"
+	"github.com/theseusd/theseus/store/fsm/codec"
 )
 
 // View is a consistent read of the records. It is valid only during the function that receives it.
@@ -128,9 +126,9 @@ func (v *View) Token(hash string) (model.Token, error) {
 // left.
 func (v *View) ProfilesAfter(after string, limit, size int) (page []ProfileJSON, more bool, err error) {
 	page = []ProfileJSON{}
-	r := profileReader{form: skim.FormOf[model.Profile](), written: skim.WrittenAs[model.Profile](map[string]string{
+	r := profileReader{form: codec.FormOf[model.Profile](), written: codec.WrittenAs[model.Profile](map[string]string{
 		"Validated": "true", "Available": "true", "Partial": "false", "Errors": "[", "Meta": "{", "Params": "{", "Profiles": "["})}
-	err = profiles.ProfilesIn(v.tx).Each([]byte(after), func(e profiles.ProfileEntry) (bool, error) {
+	err = ProfilesIn(v.tx).Each([]byte(after), func(e ProfileEntry) (bool, error) {
 		if more = len(page) < limit && size <= 0; more || len(page) == limit {
 			return false, nil
 		}
@@ -151,12 +149,12 @@ type ProfileJSON struct {
 // profileReader produces the API encoding of profiles. Most are stored in that form, and
 // re-encoding them would dominate the time of a long list.
 type profileReader struct {
-	form    skim.Form
-	written skim.Written
+	form    codec.Form
+	written codec.Written
 }
 
 func (r profileReader) read(name, raw []byte) (ProfileJSON, error) {
-	seen, err := fault.FaultyRead(bucketProfiles, raw)
+	seen, err := FaultyRead(bucketProfiles, raw)
 	if err == nil && r.form.Fits(seen) && r.written.Is(seen) {
 		return ProfileJSON{Name: string(name), JSON: bytes.Clone(seen)}, nil
 	}
@@ -187,10 +185,10 @@ func (v *View) Stored(name string) Stored { return Stored{tx: v.tx, name: []byte
 // Params returns params as JSON by key, including at least the requested ones that exist. It
 // returns ErrNotFound if there is no such profile.
 func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
-	if !profiles.ProfilesIn(s.tx).Has(s.name) {
+	if !ProfilesIn(s.tx).Has(s.name) {
 		return nil, ErrNotFound
 	}
-	split := profiles.ProfilesIn(s.tx).Params(s.name)
+	split := ProfilesIn(s.tx).Params(s.name)
 	if split == nil {
 		var whole struct{ Params map[string]json.RawMessage }
 		err := glimpse(s.tx, bucketProfiles, s.name, &whole)
@@ -206,7 +204,7 @@ func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
 }
 
 // Size returns the stored size in bytes, or 0 if there is no such profile.
-func (s Stored) Size() int { return profiles.ProfilesIn(s.tx).Size(s.name) }
+func (s Stored) Size() int { return ProfilesIn(s.tx).Size(s.name) }
 
 // Digest returns the digest of the stored profile, for ProfileChange.Was. For a missing profile it is the
 // digest of empty input.
@@ -215,7 +213,7 @@ func (s Stored) Digest() string { return EntryDigest(recordIn(s.tx, bucketProfil
 // ProfileSizes yields the name and stored size of each profile, starting after the given name.
 func (v *View) ProfileSizes(after string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
-		_ = profiles.ProfilesIn(v.tx).Each([]byte(after), func(p profiles.ProfileEntry) (bool, error) { // the callback never fails
+		_ = ProfilesIn(v.tx).Each([]byte(after), func(p ProfileEntry) (bool, error) { // the callback never fails
 			return yield(string(p.Name), p.Size()), nil
 		})
 	}

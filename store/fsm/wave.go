@@ -3,10 +3,10 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // OpTurnWave grants turns to several hosts of a service at once, or from ServingLevel on to several observers.
@@ -60,7 +60,7 @@ func mayGoTogether(v *View, u *model.Upgrade, ids []string) error {
 	if err != nil {
 		return err
 	}
-	if !serving || len(ids) > pass.MaxUnavailable(u, "") || !kind.Of(u).MovesCluster {
+	if !serving || len(ids) > service.MaxUnavailable(u, "") || !kind.Of(u).MovesCluster {
 		return ErrConflict
 	}
 	for _, id := range ids {

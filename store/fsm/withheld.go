@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
 )
 
 // The commands that change the list of withheld versions.
@@ -41,12 +40,12 @@ func (v *View) Withheld() ([]model.Withheld, error) {
 		return list[model.Withheld](v.tx, bucketWithheld)
 	}
 	runs, err := v.AllRuns()
-	return append([]model.Withheld{}, hostrun.BarredAtLevel9(runs)...), err
+	return append([]model.Withheld{}, patch.BarredAtLevel9(runs)...), err
 }
 
-// withhold adds or replaces an operator's entry. It returns ErrInvalid if a list would exceed withheld.Limit.
+// withhold adds or replaces an operator's entry. It returns ErrInvalid if a list would exceed patch.Limit.
 func withhold(e entry, c model.Withheld) error {
-	if withheld.CheckWithheld(c.PackageVersion) != nil || len(c.Reason) > withheld.ReasonLimit || c.Run != "" {
+	if patch.CheckWithheld(c.PackageVersion) != nil || len(c.Reason) > patch.ReasonLimit || c.Run != "" {
 		return ErrInvalid
 	}
 	all, err := NewView(e.tx).Withheld()
@@ -54,14 +53,14 @@ func withhold(e entry, c model.Withheld) error {
 		return err
 	}
 	others := slices.DeleteFunc(all, func(w model.Withheld) bool { return w.Run != "" || w.String() == c.String() })
-	if len(others) >= withheld.OperatorLimit {
+	if len(others) >= patch.OperatorLimit {
 		return ErrInvalid
 	}
 	runs, err := NewView(e.tx).Runs()
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return u.Status() == "working" && len(u.Withheld) >= withheld.Limit }) {
+	if slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return u.Status() == "working" && len(u.Withheld) >= patch.Limit }) {
 		return ErrInvalid
 	}
 	return addWithheld(e, []model.Withheld{c})
@@ -108,7 +107,7 @@ func addWithheld(e entry, entries []model.Withheld) error {
 // trimWithheld drops the entries of the oldest failures from a list that is too long.
 func trimWithheld(e entry) error {
 	all, err := NewView(e.tx).Withheld()
-	surplus := len(all) - withheld.Limit
+	surplus := len(all) - patch.Limit
 	if err != nil || surplus <= 0 {
 		return err
 	}
@@ -135,16 +134,16 @@ func withholdFromRuns(e entry, entries []model.Withheld) error {
 		var added []model.PackageVersion
 		var names []string
 		for _, one := range entries {
-			accepted := one.Run != "" && hostrun.RetriesFailed(run.Options)
+			accepted := one.Run != "" && patch.RetriesFailed(run.Options)
 			if !accepted && !slices.Contains(run.Withheld, one.PackageVersion) {
 				added = append(added, one.PackageVersion)
 				names = append(names, one.String())
 			}
 		}
-		if len(added) == 0 || !hostrun.Updates(run) || run.Status() != "working" {
+		if len(added) == 0 || !patch.Updates(run) || run.Status() != "working" {
 			continue
 		}
-		note := "withheld by " + entries[0].By + ", also from the hosts that have not begun to install: " + natural.List(names, hostrun.Few)
+		note := "withheld by " + entries[0].By + ", also from the hosts that have not begun to install: " + natural.List(names, patch.Few)
 		err := changeUpgrade(e, run.ID, note, func(u *model.Upgrade) error {
 			u.Withheld = slices.Concat(u.Withheld, added)
 			return nil
@@ -170,7 +169,7 @@ func allow(e entry, c Allow) error {
 			return w.String() != c.String() || !w.ByHand() || w.Blamed
 		}
 		named := w.Package == c.Package || w.Source != "" && w.Source == c.Source
-		return !named || !withheld.VersionCovers(c.PackageVersion, w.Version)
+		return !named || !patch.VersionCovers(c.PackageVersion, w.Version)
 	})
 	if len(all) == 0 {
 		return ErrNotFound

@@ -10,7 +10,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/store/boltfile"
-	"github.com/theseusd/theseus/store/wal"
 )
 
 // entries is the storage of the log's entries: a bucket in raft.db, or WAL files. Only one goroutine may
@@ -23,8 +22,8 @@ type entries interface {
 	// Get returns an entry, or nil if it does not exist.
 	Get(index uint64) ([]byte, error)
 	// All calls each for every entry in order. each must not retain the data or change the log.
-	All(each func(wal.WALEntry) error) error
-	Append(entries []wal.WALEntry) error
+	All(each func(WALEntry) error) error
+	Append(entries []WALEntry) error
 	Cut(from, to uint64) error
 	// Begin empties the log and sets its generation.
 	Begin(home string) error
@@ -103,13 +102,13 @@ func (b *bucket) Get(index uint64) (data []byte, err error) {
 	return data, err
 }
 
-func (b *bucket) All(each func(wal.WALEntry) error) error {
+func (b *bucket) All(each func(WALEntry) error) error {
 	return b.view(func(in *bolt.Bucket) error {
-		return in.ForEach(func(k, v []byte) error { return each(wal.WALEntry{Index: indexOf(k), Data: v}) })
+		return in.ForEach(func(k, v []byte) error { return each(WALEntry{Index: indexOf(k), Data: v}) })
 	})
 }
 
-func (b *bucket) Append(entries []wal.WALEntry) error {
+func (b *bucket) Append(entries []WALEntry) error {
 	return b.change(func(in *bolt.Bucket) error {
 		in.FillPercent = 1 // entries arrive in order
 		_, end := ends(in)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/store/boltfile"
-	"github.com/theseusd/theseus/store/wal"
 )
 
 // Entries stay in a bucket until every member can read WAL files, and are then moved to those files once. A
@@ -58,7 +57,7 @@ type location struct {
 	// mu is write-locked while entries move to the WAL or to the retained bucket, and read-locked by readers.
 	mu      sync.RWMutex
 	entries entries
-	files   *wal.WAL // nil until the move; then the same value as the field entries
+	files   *WAL // nil until the move; then the same value as the field entries
 }
 
 func (l *location) open() (err error) {
@@ -74,7 +73,7 @@ func (l *location) open() (err error) {
 		l.entries, err = openBucket(l.db)
 		return err
 	}
-	if l.files, err = wal.OpenWAL(l.dir); err == nil {
+	if l.files, err = OpenWAL(l.dir); err == nil {
 		l.entries = l.files
 	}
 	return err
@@ -128,7 +127,7 @@ func (l *location) move() error {
 const copyBatchSize = 1 << 20
 
 // copy writes the bucket's entries to new WAL files, which are not in use yet.
-func (l *location) copy() (*wal.WAL, error) {
+func (l *location) copy() (*WAL, error) {
 	home, err := l.entries.Home()
 	if err != nil {
 		return nil, err
@@ -137,11 +136,11 @@ func (l *location) copy() (*wal.WAL, error) {
 	if err := errors.Join(os.RemoveAll(l.dir), os.RemoveAll(tmp), os.Mkdir(tmp, 0o700)); err != nil {
 		return nil, err
 	}
-	files, err := wal.CreateWAL(tmp, home)
+	files, err := CreateWAL(tmp, home)
 	if err != nil {
 		return nil, err
 	}
-	var batch []wal.WALEntry
+	var batch []WALEntry
 	size := 0
 	flush := func() error {
 		if len(batch) == 0 {
@@ -151,8 +150,8 @@ func (l *location) copy() (*wal.WAL, error) {
 		batch, size = nil, 0
 		return err
 	}
-	err = l.entries.All(func(e wal.WALEntry) error {
-		batch = append(batch, wal.WALEntry{Index: e.Index, Data: bytes.Clone(e.Data)})
+	err = l.entries.All(func(e WALEntry) error {
+		batch = append(batch, WALEntry{Index: e.Index, Data: bytes.Clone(e.Data)})
 		if size += len(e.Data); size < copyBatchSize {
 			return nil
 		}
@@ -167,5 +166,5 @@ func (l *location) copy() (*wal.WAL, error) {
 	if err := durable.Rename(tmp, l.dir); err != nil {
 		return nil, err
 	}
-	return wal.OpenWAL(l.dir)
+	return OpenWAL(l.dir)
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/theseusd/theseus/store/boltfile"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/wal"
 )
 
 var (
@@ -147,13 +146,13 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	if err := l.ensureHome(home); err != nil {
 		return err
 	}
-	added := make([]wal.WALEntry, len(logs))
+	added := make([]WALEntry, len(logs))
 	stubForm := byte(formStub)
 	if l.crc.Load() {
 		stubForm = formCRC
 	}
 	for i, log := range logs {
-		added[i] = wal.WALEntry{Index: log.Index, Data: encodeEntry(log, stubForm)}
+		added[i] = WALEntry{Index: log.Index, Data: encodeEntry(log, stubForm)}
 	}
 	return l.at.entries.Append(added)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/wal"
 )
 
 func chunksIn(logs []*raft.Log) map[[32]byte][]fsm.Chunk {
@@ -54,7 +53,7 @@ func (l *Log) HasStub(digest string) (bool, error) {
 func (l *Log) Stubs(through uint64) (map[string]bool, error) {
 	found := map[string]bool{}
 	err := l.at.read(func(in entries) error {
-		return in.All(func(e wal.WALEntry) error {
+		return in.All(func(e WALEntry) error {
 			if e.Index > through || len(e.Data) > 1 && e.Data[1] == formPlain {
 				return nil
 			}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
 type object struct{ kind, key string }
@@ -31,20 +30,20 @@ func shown(tx *bolt.Tx) map[object]string {
 }
 
 // difference returns the changes that the feed must report between two states.
-func difference(was, is map[object]string) map[object]changes.ChangeAction {
-	all := map[object]changes.ChangeAction{}
+func difference(was, is map[object]string) map[object]fsm.ChangeAction {
+	all := map[object]fsm.ChangeAction{}
 	for one, value := range is {
 		before, there := was[one]
 		switch {
 		case !there:
-			all[one] = changes.Created
+			all[one] = fsm.Created
 		case before != value:
-			all[one] = changes.Updated
+			all[one] = fsm.Updated
 		}
 	}
 	for one := range was {
 		if _, there := is[one]; !there {
-			all[one] = changes.Deleted
+			all[one] = fsm.Deleted
 		}
 	}
 	return all
@@ -61,8 +60,8 @@ func TestChangeFeed_Complete(t *testing.T) {
 			}
 			is, op := shown(tx), commandOf(t, e.Data).Op
 			if op == fsm.OpRestoreCommit { // everything changes, so subscribers must reload
-				if _, err := fsm.NewView(tx).Changes(e.Index-1, 1); err != changes.ErrForgotten {
-					t.Errorf("after a restore: got %v, want %v", err, changes.ErrForgotten)
+				if _, err := fsm.NewView(tx).Changes(e.Index-1, 1); err != fsm.ErrForgotten {
+					t.Errorf("after a restore: got %v, want %v", err, fsm.ErrForgotten)
 				}
 				was = is
 				continue
@@ -71,16 +70,16 @@ func TestChangeFeed_Complete(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			var got []changes.Change
+			var got []fsm.Change
 			for _, entry := range fed {
 				got = append(got, entry.Changes...)
 			}
 			for one, action := range difference(was, is) {
-				if !slices.ContainsFunc(got, func(o changes.Change) bool { return o.Kind == one.kind && o.Key == one.key && o.Action == action }) {
+				if !slices.ContainsFunc(got, func(o fsm.Change) bool { return o.Kind == one.kind && o.Key == one.key && o.Action == action }) {
 					t.Errorf("%s at %d: the feed lacks %s of %+v; it has %+v", op, e.Index, action, one, got)
 				}
 			}
-			reported := len(slices.DeleteFunc(got, func(o changes.Change) bool { return o.Kind != fsm.KindTranscript }))
+			reported := len(slices.DeleteFunc(got, func(o fsm.Change) bool { return o.Kind != fsm.KindTranscript }))
 			if reported != len(a.Lines) {
 				t.Errorf("%s at %d: the feed has %d lines of the transcript, want %d", op, e.Index, reported, len(a.Lines))
 			}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
 // Scenario returns a cluster's whole history, starting from empty records. Every type of command that the
@@ -368,8 +367,8 @@ func scenarioMembers(int) []fsm.Command {
 
 // scenarioNotices has one notification delivered at the second attempt, and one abandoned.
 func scenarioNotices(int) []fsm.Command {
-	attempt := func(number int) outbox.SendAttempt {
-		return outbox.SendAttempt{ID: "a", To: "sample", Number: number, Member: "n1"}
+	attempt := func(number int) fsm.SendAttempt {
+		return fsm.SendAttempt{ID: "a", To: "sample", Number: number, Member: "n1"}
 	}
 	notice := func(id string) fsm.Command {
 		return fsm.New(fsm.OpNoticePut, fsm.NoticePut{Notice: model.Notice{ID: id, Type: model.NoticeFailed, Text: "sample"}})

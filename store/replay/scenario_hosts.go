@@ -3,9 +3,9 @@ package replay
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -113,15 +113,15 @@ func scenarioProof(level int, run model.Upgrade) []fsm.Command {
 	moved := run.Options
 	moved.Window = "03:00-05:00"
 	return []fsm.Command{
-		fsm.New(fsm.OpHostProof, fsm.HostProof{Member: "n1", Host: proof.Proof{Packages: map[string]proof.Package{"drill": {Version: "2"}}}}),
+		fsm.New(fsm.OpHostProof, fsm.HostProof{Member: "n1", Host: patch.Proof{Packages: map[string]patch.Package{"drill": {Version: "2"}}}}),
 		fsm.New(fsm.OpRunAmend, fsm.RunAmend{ID: run.ID, Run: 1, Before: run.Options, Options: moved, Note: "moved"}),
 		fsm.New(fsm.OpRunApprove, fsm.RunApprove{Note: "approved",
-			Approval: proof.Approval{UpdateApproval: model.UpdateApproval{Run: run.ID}, Versions: []string{"drill=2"}}}),
-		fsm.New(fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: hold.Blackout{Blackout: model.Blackout{Name: "drill"}}}),
+			Approval: patch.Approval{UpdateApproval: model.UpdateApproval{Run: run.ID}, Versions: []string{"drill=2"}}}),
+		fsm.New(fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: lease.Blackout{Blackout: model.Blackout{Name: "drill"}}}),
 		fsm.New(fsm.OpBlackoutDelete, fsm.HoldRef{Name: "drill"}),
-		fsm.New(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.AlertSource{AlertSource: model.AlertSource{Name: "drill"}},
+		fsm.New(fsm.OpAlertsPut, fsm.AlertsPut{Source: lease.AlertSource{AlertSource: model.AlertSource{Name: "drill"}},
 			Server: model.AlertServer{URL: "http://drill.invalid"}}),
-		fsm.New(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "drill", Seen: hold.AlertsSeen{Error: "drill"}}),
+		fsm.New(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "drill", Seen: lease.AlertsSeen{Error: "drill"}}),
 		fsm.New(fsm.OpAlertsDelete, fsm.HoldRef{Name: "drill"}),
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
 // scenarioRestore restores a backup into a new cluster, after an abandoned restore.
 func scenarioRestore(int) []fsm.Command {
 	const dropped, id = "dropped", "restored"
-	records := []backupfile.Record{
+	records := []export.Record{
 		scenarioRecord("profiles", "restored", model.Profile{Name: "restored", Params: map[string]any{"a": 1}}),
 		scenarioRecord("users", "admin", model.User{Name: "admin", Role: "admin"}),
 	}
@@ -26,7 +26,7 @@ func scenarioRestore(int) []fsm.Command {
 		fsm.New(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: dropped, By: "admin"}),
 		fsm.New(fsm.OpRestorePut, fsm.RestorePut{ID: dropped, Records: records[1:]}),
 		fsm.New(fsm.OpRestoreDrop, fsm.RestoreRef{ID: dropped}),
-		fsm.New(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: id, By: "admin", Backup: model.BackupHeader{Format: backupfile.BackupFormat, Version: scenarioOld}}),
+		fsm.New(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: id, By: "admin", Backup: model.BackupHeader{Format: export.BackupFormat, Version: scenarioOld}}),
 		fsm.New(fsm.OpRestorePut, fsm.RestorePut{ID: id, Records: records[:1]}),
 		fsm.New(fsm.OpRestorePut, fsm.RestorePut{ID: id, Have: 1, Records: records[1:]}),
 		fsm.New(fsm.OpRestoreCommit, fsm.RestoreCommit{ID: id, Records: len(records), Digest: hex.EncodeToString(sum.Sum(nil)), Cluster: "restored"}),
@@ -34,12 +34,12 @@ func scenarioRestore(int) []fsm.Command {
 	}
 }
 
-func scenarioRecord(bucket string, key string, value any) backupfile.Record {
+func scenarioRecord(bucket string, key string, value any) export.Record {
 	raw, err := json.Marshal(value)
 	if err != nil {
 		panic(fmt.Sprintf("scenario %s/%s: encode as JSON: %v", bucket, key, err)) // unreachable: these structs always encode
 	}
-	return backupfile.Record{Bucket: bucket, Key: []byte(key), Value: raw}
+	return export.Record{Bucket: bucket, Key: []byte(key), Value: raw}
 }
 
 func scenarioSetUp(level int) []fsm.Command {

@@ -12,8 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
-	"github.com/theseusd/theseus/upgrader/internal/progress"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -42,7 +41,7 @@ func (k *Keeper) copy(ctx context.Context, p ledger.Picture, b *model.Backup) {
 func (k *Keeper) requestCopy(ctx context.Context, id string, b model.Backup, last bool) error {
 	ctx, cancel := context.WithTimeout(ctx, callLimit+time.Duration(b.Size>>14)*time.Second)
 	defer cancel()
-	ctx, deadline := progress.WithIdleLimit(ctx, callLimit+time.Duration(b.Size>>20)*time.Second)
+	ctx, deadline := peer.WithIdleLimit(ctx, callLimit+time.Duration(b.Size>>20)*time.Second)
 	defer deadline.Stop()
 	if last {
 		deadline.Poll(func(ctx context.Context) bool {
@@ -61,7 +60,7 @@ func (k *Keeper) keep(ctx context.Context, q keepRequest) error {
 	}
 	defer body.Close()
 	_, err = k.files.write(q.Name, func(w io.Writer) error {
-		found, err := backupfile.ReadBackup(io.TeeReader(body, w), func(model.BackupHeader, backupfile.Record) error { return nil })
+		found, err := export.ReadBackup(io.TeeReader(body, w), func(model.BackupHeader, export.Record) error { return nil })
 		if err == nil && found.SHA256 != q.SHA256 {
 			err = fmt.Errorf("the copy has digest %s, but the original has %s", found.SHA256, q.SHA256)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 )
 
 const (
@@ -147,7 +147,7 @@ func peek(path string) (b model.Backup, err error) {
 	if err != nil {
 		return b, err
 	}
-	h, sum, err := backupfile.PeekBackup(f, info.Size())
+	h, sum, err := export.PeekBackup(f, info.Size())
 	return model.Backup{Made: h.Made, By: h.By, Version: h.Version, Index: h.Index, Size: info.Size(), SHA256: sum, Reason: h.Reason}, err
 }
 
@@ -176,7 +176,7 @@ func openVerified(path string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = backupfile.ReadBackup(f, func(model.BackupHeader, backupfile.Record) error { return nil })
+	_, err = export.ReadBackup(f, func(model.BackupHeader, export.Record) error { return nil })
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -128,7 +128,7 @@ func (k *Keeper) fill(v *fsm.View, w io.Writer, b *model.Backup) error {
 	}
 	b.Version, b.Index = c.Version, v.Index()
 	b.SHA256, err = v.WriteBackup(w, model.BackupHeader{
-		Format: backupfile.BackupFormat, Product: k.Self.Version, Version: c.Version, Level: c.Level, Cluster: c.ID,
+		Format: export.BackupFormat, Product: k.Self.Version, Version: c.Version, Level: c.Level, Cluster: c.ID,
 		Made: b.Made, By: b.By, Reason: b.Reason, Index: b.Index})
 	return err
 }

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/policy"
 )
 
 const (
@@ -35,7 +35,7 @@ func (k *Keeper) Restore(ctx context.Context, body io.Reader, by string) (model.
 		return r, err
 	}
 	defer f.Close()
-	found, err := backupfile.ReadBackup(f, nil)
+	found, err := export.ReadBackup(f, nil)
 	if err != nil {
 		return r, model.Problemf(model.Refused, "%v", err)
 	}
@@ -104,10 +104,10 @@ func (k *Keeper) checkCompatible(found model.BackupContents) error {
 		return err
 	}
 	switch h := found.Header; {
-	case h.Level > p.Cluster.Level && !policy.Older(p.Cluster.Version, h.Version):
+	case h.Level > p.Cluster.Level && !release.Older(p.Cluster.Version, h.Version):
 		return model.Problemf(model.Refused, "the backup has protocol level %d, but this cluster is at %d: restore it into a new cluster of the build that wrote it (%s), or of a later one",
 			h.Level, p.Cluster.Level, h.Product)
-	case policy.Older(p.Cluster.Version, h.Version):
+	case release.Older(p.Cluster.Version, h.Version):
 		return model.Problemf(model.Refused, "the backup is from a cluster at version %s (protocol level %d), but this cluster is at %s (%d): restore it into a cluster of %s or later",
 			h.Version, h.Level, p.Cluster.Version, p.Cluster.Level, h.Version)
 	case found.Users == 0:
@@ -152,7 +152,7 @@ func (k *Keeper) sendRestore(ctx context.Context, f *os.File, id string, r model
 		return err
 	}
 	b := &batch{put: fsm.RestorePut{ID: id}, send: func(put fsm.RestorePut) error { return k.ledger.Propose(ctx, fsm.OpRestorePut, put) }}
-	found, err := backupfile.ReadBackup(f, func(_ model.BackupHeader, record backupfile.Record) error { return b.add(record) })
+	found, err := export.ReadBackup(f, func(_ model.BackupHeader, record export.Record) error { return b.add(record) })
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ type batch struct {
 	send func(fsm.RestorePut) error
 }
 
-func (b *batch) add(r backupfile.Record) error {
+func (b *batch) add(r export.Record) error {
 	if b.size += len(r.Key) + len(r.Value); b.size > restoreBatch {
 		if err := b.flush(); err != nil {
 			return err

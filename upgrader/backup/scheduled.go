@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -79,6 +79,6 @@ func headerOf(path string) (h model.BackupHeader, ok bool) {
 	if err != nil {
 		return h, false
 	}
-	h, _, err = backupfile.PeekBackup(f, info.Size())
+	h, _, err = export.PeekBackup(f, info.Size())
 	return h, err == nil
 }

@@ -1,23 +1,23 @@
 package control
 
 import (
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Actions returns the operations that are currently possible, in display order.
-func (s *Service) Actions(p ledger.Picture) []runview.Action { return actions(p, s.Cluster.Voters()) }
+func (s *Service) Actions(p ledger.Picture) []view.Action { return actions(p, s.Cluster.Voters()) }
 
-func actions(p ledger.Picture, voters []string) []runview.Action {
-	all := []runview.Action{}
+func actions(p ledger.Picture, voters []string) []view.Action {
+	all := []view.Action{}
 	if p.NoLeader != "" || p.Upgrade == nil { // no operation is possible
 		return all
 	}
 	up := p.Upgrade
-	offer := func(is bool, a runview.Action) {
+	offer := func(is bool, a view.Action) {
 		if is {
 			all = append(all, report.ActionFor(up, a))
 		}

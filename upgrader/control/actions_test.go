@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -91,7 +91,7 @@ func TestActions_CoverAllChoices(t *testing.T) {
 		}
 		all := actions(p, []string{"n1", "n2", "n3"})
 		for _, choice := range w.Choices {
-			if m := command.FindStringSubmatch(choice); m != nil && !slices.ContainsFunc(all, func(a runview.Action) bool { return a.ID == m[1] }) {
+			if m := command.FindStringSubmatch(choice); m != nil && !slices.ContainsFunc(all, func(a view.Action) bool { return a.ID == m[1] }) {
 				t.Errorf("%s: the choice %q has no action", name, choice)
 			}
 		}

@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/policy"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // This file checks whether the records allow each operation. The checks are used both to list the possible
@@ -94,7 +93,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 		return false, nil
 	case up.Rollback != "":
 		return false, report.RefuseRollingBack(up)
-	case kind.Of(up).MovesCluster && policy.Older(up.Archive.Version, p.Cluster.Version):
+	case kind.Of(up).MovesCluster && release.Older(up.Archive.Version, p.Cluster.Version):
 		return false, model.Problemf(model.Conflict, "the cluster is at %s, and a completion cannot lower that: unstage %s, and stage %s or later",
 			p.Cluster.Version, up.Archive.Version, p.Cluster.Version)
 	}
@@ -129,7 +128,7 @@ func completionStep(up *model.Upgrade) string {
 	if !up.OfServices() || up.Phase != model.PhaseFinished || up.Completed {
 		return ""
 	}
-	if service := pass.Unfinalized(up); service != "" {
+	if service := service.Unfinalized(up); service != "" {
 		return "the finalize command of " + service
 	}
 	unmigrated := len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 // its removal then only records what it owes
@@ -147,13 +146,13 @@ func hasLateMembers(p ledger.Picture) bool {
 // startable reports in changes whether the records allow a new start; the members' own checks may still
 // refuse it. force is true if the start needs the force option, because the build failed before.
 func startable(p ledger.Picture, voters []string) (changes, force bool) {
-	if start.InProgress(p) {
+	if InProgress(p) {
 		return false, false
 	}
-	o := start.StartRequest{Options: start.DefaultOptions()}
+	o := StartRequest{Options: DefaultOptions()}
 	for _, force := range []bool{false, true} {
 		o.Options.Force = force
-		if _, found := start.CheckAgainstRecords(p, voters, o); preflight.Refuse(found) == nil {
+		if _, found := CheckAgainstRecords(p, voters, o); preflight.Refuse(found) == nil {
 			return true, force
 		}
 	}

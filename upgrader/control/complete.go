@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/os/sleep"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -77,7 +77,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "the upgrade changed while it was being completed: %s and try again", report.StatusHint)
 	}
-	if err == nil && pass.Unfinalized(up) != "" {
+	if err == nil && service.Unfinalized(up) != "" {
 		return s.awaitFinalize(ctx, up)
 	}
 	return err
@@ -137,7 +137,7 @@ func parseCompletion(body []byte) ([]string, error) {
 
 // behind returns the IDs of the members that lag behind.
 func behind(p ledger.Picture) (ids []string) {
-	up := pass.ShownPass(p.Upgrade)
+	up := service.ShownPass(p.Upgrade)
 	for id, m := range p.Members {
 		if report.Lags(up, m) {
 			ids = append(ids, id)
@@ -150,7 +150,7 @@ func behind(p ledger.Picture) (ids []string) {
 // an error if any of them is missing from named.
 func completeWithout(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
-	up := pass.ShownPass(p.Upgrade)
+	up := service.ShownPass(p.Upgrade)
 	for _, m := range p.Members {
 		lags := report.Lags(up, m)
 		switch {

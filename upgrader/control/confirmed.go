@@ -3,7 +3,7 @@ package control
 import (
 	"context"
 
-	"github.com/theseusd/theseus/internal/member/confirm"
+	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -51,7 +51,7 @@ func TestConfirmed_FurtherAlertFires(t *testing.T) {
 	apply := applier(t, cluster)
 	apply(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Members: []model.Progress{{ID: "1", Step: model.StepWaiting}}})
 	apply(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u", From: model.PhaseChecking, To: model.PhaseRolling})
-	apply(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "ALERTS"}},
+	apply(fsm.OpAlertsPut, fsm.AlertsPut{Source: lease.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "ALERTS"}},
 		Server: model.AlertServer{URL: "http://shop.invalid"}})
 	look := func() ledger.Picture {
 		p, err := s.look()
@@ -62,7 +62,7 @@ func TestConfirmed_FurtherAlertFires(t *testing.T) {
 	}
 	showWhileFiring := func(series ...string) context.Context {
 		source := look().Holds.Source("shop")
-		seen := source.Seen.After(hold.AlertAnswer{Series: series, At: ledger.Stamp()})
+		seen := source.Seen.After(lease.AlertAnswer{Series: series, At: ledger.Stamp()})
 		apply(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "shop", SetAt: source.SetAt, Seen: seen})
 		p := look()
 		return confirm.With(t.Context(), report.AlertsState(p, p.Upgrade))

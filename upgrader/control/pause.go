@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -69,8 +69,8 @@ func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by stri
 	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
 	c.Note += " for the run " + target.Short(c.ID) // the audit trail has only this text
 	if finding == model.IgnoreAlerts {
-		holds := hold.HoldRecord{Sources: p.Holds.Sources}.Of(p.Upgrade, p.Estate(), time.Now())
-		c.Alerts = strings.Join(hold.AcceptedAlerts(p.Upgrade.Options, holds), "\n")
+		holds := lease.HoldRecord{Sources: p.Holds.Sources}.Of(p.Upgrade, p.Estate(), time.Now())
+		c.Alerts = strings.Join(lease.AcceptedAlerts(p.Upgrade.Options, holds), "\n")
 		for _, h := range holds {
 			c.Note += "; it no longer waits for " + h.Why
 		}

@@ -6,40 +6,38 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/newrun"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // StartRestart starts a rolling restart of a service, with the run options in body, and returns the ID of the run. A restart
 // runs as an upgrade to the files that each host already has. It has no soak unless body asks for one.
 func (s *Service) StartRestart(ctx context.Context, service string, body []byte, by string) (id string, err error) {
-	o, err := start.ParseStart(body, time.Now())
+	o, err := ParseStart(body, time.Now())
 	if err != nil {
 		return "", err
 	}
-	check := func() (newrun.Draft, error) { return s.checkRestart(ctx, service, o, by) }
-	return newrun.StartDraft(check, func(d newrun.Draft) error {
+	check := func() (Draft, error) { return s.checkRestart(ctx, service, o, by) }
+	return StartDraft(check, func(d Draft) error {
 		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(d.Upgrade.Options.Probation))
-		note += start.AcceptedFindings(by, d.Findings)
+		note += AcceptedFindings(by, d.Findings)
 		return s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *d.Upgrade, Beside: d.Beside, Note: note})
 	})
 }
 
-func (s *Service) checkRestart(ctx context.Context, service string, o start.StartRequest, by string) (newrun.Draft, error) {
+func (s *Service) checkRestart(ctx context.Context, service string, o StartRequest, by string) (Draft, error) {
 	p, err := s.look()
 	if err != nil {
-		return newrun.Draft{}, err
+		return Draft{}, err
 	}
 	archive, err := restartOf(p, service)
 	if err != nil {
-		return newrun.Draft{}, err
+		return Draft{}, err
 	}
-	return newrun.CheckDraft(ctx, s.Checker, p, archive, o, by)
+	return CheckDraft(ctx, s.Checker, p, archive, o, by)
 }
 
 // restartOf returns the archive of a restart. It lists every command that at least one host

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // schedule schedules the start, replacing any earlier schedule.
@@ -22,7 +21,7 @@ func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Option
 		later.At = model.Stamp(at)
 	}
 	err := s.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
-		ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Schedule: later, Note: schedule.NoteScheduled + by + ": " + schedule.WhenText(later, time.Now())})
+		ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Schedule: later, Note: rollout.NoteScheduled + by + ": " + rollout.WhenText(later, time.Now())})
 	return explainConflict(err, "scheduled")
 }
 
@@ -35,7 +34,7 @@ func (s *Service) Cancel(ctx context.Context, by string) error {
 	}
 	if p.Upgrade != nil && p.Upgrade.Schedule != nil {
 		err := s.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
-			ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Note: schedule.NoteCancelled + by})
+			ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Note: rollout.NoteCancelled + by})
 		if !errors.Is(err, fsm.ErrConflict) {
 			return err
 		}
@@ -57,7 +56,7 @@ func cancelRefusal(p ledger.Picture) error {
 		return model.Problemf(model.NotFound, "no start is scheduled; %s", report.StatusHint)
 	case up.Rollback != "" || up.Phase == model.PhaseReverting:
 		return model.Problemf(model.Conflict, "the rollback to %s can be cancelled only while it undoes data migrations: wait until it has ended, then `%s` upgrades every member again",
-			pass.Origin(up), report.StartCommand(p.Cluster, up.Archive))
+			service.Origin(up), report.StartCommand(p.Cluster, up.Archive))
 	}
 	return model.Problemf(model.Conflict, "%s has started already: `%s` ends it after the current step",
 		kind.Of(up).Name(up.Archive), kind.Command(up, "unstage"))

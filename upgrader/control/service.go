@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/start"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // Cluster is the Service's interface to the cluster.
@@ -22,7 +20,7 @@ type Cluster interface {
 
 // ControlChecker runs the preflight checks.
 type ControlChecker interface {
-	Obstacles(ctx context.Context, p ledger.Picture, o start.StartRequest, e readiness.Extent) (model.Options, []model.Finding, error)
+	Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error)
 }
 
 // Data tells whether the migrations of the user data are complete.
@@ -33,7 +31,7 @@ type Data interface {
 
 // Uploads receives packages.
 type Uploads interface {
-	Stage(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error)
+	Stage(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error)
 }
 
 // Config holds a Service's dependencies.

@@ -6,21 +6,19 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/readiness"
-	"github.com/theseusd/theseus/upgrader/schedule"
-	"github.com/theseusd/theseus/upgrader/start"
-	"github.com/theseusd/theseus/upgrader/upload"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // Start starts or schedules the staged upgrade, or retries a failed one, with the options in body.
 // During a running upgrade it changes nothing, and fails only if the options differ.
 func (s *Service) Start(ctx context.Context, body []byte, by string) error {
-	o, err := start.ParseStart(body, time.Now())
+	o, err := ParseStart(body, time.Now())
 	if err != nil {
 		return err
 	}
@@ -28,15 +26,15 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	later, extent := !o.At.IsZero() || !schedule.InWindow(o.Options, time.Now()), readiness.Quickly
+	later, extent := !o.At.IsZero() || !rollout.InWindow(o.Options, time.Now()), Quickly
 	if later {
-		extent = readiness.OnlyRecords // the other checks run at the scheduled time
+		extent = OnlyRecords // the other checks run at the scheduled time
 	}
 	options, found, err := s.Checker.Obstacles(ctx, p, o, extent)
 	if err == nil {
 		err = preflight.Refuse(found)
 	}
-	if err != nil || start.InProgress(p) {
+	if err != nil || InProgress(p) {
 		return err
 	}
 	if later {
@@ -56,11 +54,11 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	o, err := start.RequestAgain(p.Upgrade, body)
+	o, err := RequestAgain(p.Upgrade, body)
 	if err != nil {
 		return err
 	}
-	if !start.Repeatable(p.Upgrade) {
+	if !Repeatable(p.Upgrade) {
 		for _, name := range o.Options.Ignore {
 			if name != model.IgnoreAlerts && slices.Contains(p.Upgrade.Options.Ignore, name) {
 				continue
@@ -71,7 +69,7 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 		}
 		return s.Resume(ctx, by)
 	}
-	options, found, err := s.Checker.Obstacles(ctx, p, o, readiness.Quickly)
+	options, found, err := s.Checker.Obstacles(ctx, p, o, Quickly)
 	if err != nil {
 		return err
 	}
@@ -83,8 +81,8 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 
 // start proposes the start. accepted holds the findings that do not refuse it.
 func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, by string, accepted []model.Finding) error {
-	c := fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.RowsFor(p, o),
-		Note: start.FirstNote(p, o, by) + start.AcceptedFindings(by, accepted)}
+	c := fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: RowsFor(p, o),
+		Note: FirstNote(p, o, by) + AcceptedFindings(by, accepted)}
 	if p.Cluster.Level >= fsm.WayBackLevel {
 		c.By = by
 	}
@@ -93,23 +91,23 @@ func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, 
 
 // afterLostRace handles a start that conflicted with a concurrent request. It returns no error if
 // that request was an equivalent start.
-func (s *Service) afterLostRace(before ledger.Picture, o start.StartRequest) error {
+func (s *Service) afterLostRace(before ledger.Picture, o StartRequest) error {
 	p, err := s.look()
 	if err != nil {
 		return err
 	}
 	p = p.For(p.ByID(before.Upgrade.ID))
-	if !start.InProgress(p) {
+	if !InProgress(p) {
 		return explainConflict(fsm.ErrConflict, "started")
 	}
-	_, found := start.CheckAgainstRecords(p, s.Cluster.Voters(), o)
+	_, found := CheckAgainstRecords(p, s.Cluster.Voters(), o)
 	return preflight.Refuse(found)
 }
 
 // Inline is Digital Rebar's one-step upgrade: it stages the upload and starts with the default
 // options. It refuses a cluster of more than one member before reading the body. No restart happens
 // while its request is open.
-func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.BlobInfo, outcome upload.Outcome, err error) {
+func (s *Service) Inline(ctx context.Context, in stage.Request) (info model.BlobInfo, outcome stage.Outcome, err error) {
 	p, err := s.look()
 	if err != nil {
 		return info, 0, err

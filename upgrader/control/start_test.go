@@ -7,14 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/confirm"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/compare"
-	"github.com/theseusd/theseus/upgrader/readiness"
+	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // soloCluster is a cluster of one without findings, which applies proposals directly to its store.
@@ -58,7 +56,7 @@ func stagedFor(t *testing.T, members int, migrations ...model.Migration) (*Servi
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	checker := readiness.NewChecker(readiness.ReadinessConfig{Cluster: l, Records: s, Comparer: &compare.Comparer{CompareConfig: compare.CompareConfig{Cluster: l}}})
+	checker := NewChecker(ReadinessConfig{Cluster: l, Records: s, Comparer: &drive.Comparer{CompareConfig: drive.CompareConfig{Cluster: l}}})
 	return New(Config{Records: s, Cluster: l, Checker: checker}), l
 }
 
@@ -130,7 +128,7 @@ func (o *racingCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer,
 }
 
 func TestStart_LostRace(t *testing.T) {
-	another := fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: start.DefaultOptions()})
+	another := fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: DefaultOptions()})
 	cleared := fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"})
 	for _, c := range []struct {
 		name, body string
@@ -156,7 +154,7 @@ func TestStart_NoteDescribesCompletion(t *testing.T) {
 		soak time.Duration
 		want string
 	}{
-		{``, start.DefaultSoak, "soaks for 30m at the end, can be rolled back until then, and completes"},
+		{``, DefaultSoak, "soaks for 30m at the end, can be rolled back until then, and completes"},
 		{`{"soak":"0"}`, 0, "completes immediately at the end, and cannot be rolled back after that"},
 		{`{"hold":true}`, 0, "waits for `theseus system upgrade complete` at the end"},
 	} {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 )
 
 func TestActions_DifferentUpgradeStaged(t *testing.T) {

@@ -3,8 +3,8 @@ package control
 import (
 	"context"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"

@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/compare"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -160,7 +159,7 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 	d.Busy(2 * actLimit)
 	switch a.Do {
 	case rollout.Survey:
-		d.Busy(peer.Limit + compare.CompareLimit)
+		d.Busy(peer.Limit + CompareLimit)
 		return d.survey(ctx, p, a.To)
 	case rollout.AskHealth:
 		err := d.askHealth(ctx, p, a.To)

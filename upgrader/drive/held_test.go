@@ -3,8 +3,8 @@ package drive
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -19,7 +19,7 @@ func TestWaitKey_HeldRun(t *testing.T) {
 	up := &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Bake: &model.Bake{},
 		Options: model.Options{First: []string{"n1"}},
 		Members: []model.Progress{{ID: "n1", Step: model.StepDone}, {ID: "n2", Step: model.StepWaiting}}}
-	p := ledger.Picture{Upgrade: up, Holds: hold.HoldRecord{Sources: []hold.AlertSource{{Seen: hold.AlertsSeen{Error: "refused"}}}}}
+	p := ledger.Picture{Upgrade: up, Holds: lease.HoldRecord{Sources: []lease.AlertSource{{Seen: lease.AlertsSeen{Error: "refused"}}}}}
 	if got := d.waitKey(p); got != rollout.WaitKey(up, true) {
 		t.Errorf("in the bake: %q", got)
 	}

@@ -8,11 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -109,7 +108,7 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 		answered[id] = healthy
 		return nil
 	}
-	silent := peer.Everyone(replication.Unhurried(ctx), p.Members, func(ctx context.Context, m model.Member) []string {
+	silent := peer.Everyone(model.Unhurried(ctx), p.Members, func(ctx context.Context, m model.Member) []string {
 		if m.ID == self {
 			return answer(m.ID, true) // the caller's loop is running
 		}

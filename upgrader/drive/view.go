@@ -3,12 +3,11 @@ package drive
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // view is the leader's in-memory state beside the record. It is empty on a follower.
@@ -75,7 +74,7 @@ func (d *Driver) waitKey(p ledger.Picture) string {
 	if up.Outage.Active() { // it waits for nothing else
 		return rollout.WaitKey(up, true)
 	}
-	held := up.Turn == nil && !dispatch.Baking(up) && len(d.held(p)) > 0 // a bake has no deadline anyway
+	held := up.Turn == nil && !spec.Baking(up) && len(d.held(p)) > 0 // a bake has no deadline anyway
 	if up.Paused == nil && (held || rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "") {
 		return yielding
 	}
@@ -141,7 +140,7 @@ type windowState struct {
 func (d *Driver) open(up *model.Upgrade) bool {
 	now := d.Now()
 	if d.window.text != up.Options.Window || d.window.second != now.Unix() {
-		d.window = windowState{up.Options.Window, now.Unix(), schedule.InWindow(up.Options, now)}
+		d.window = windowState{up.Options.Window, now.Unix(), rollout.InWindow(up.Options, now)}
 	}
 	return up.Options.Window == "" || d.window.open
 }

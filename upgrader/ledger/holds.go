@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -25,7 +25,7 @@ func (p *Picture) readHolds(v *fsm.View) (err error) {
 }
 
 // HoldsOf returns the blackouts and the alerts on the hosts that wait for their turns in a run.
-func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []hold.RunHold {
+func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []lease.RunHold {
 	if p.Holds.Empty() || up.Phase != model.PhaseRolling || up.Stop {
 		return nil
 	}
@@ -33,7 +33,7 @@ func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []hold.RunHold {
 }
 
 // HoldsOnStart returns the blackouts and the alerts that p's run would meet if it were started with these options.
-func (p Picture) HoldsOnStart(o model.Options, at time.Time) []hold.RunHold {
+func (p Picture) HoldsOnStart(o model.Options, at time.Time) []lease.RunHold {
 	if p.Holds.Empty() {
 		return nil
 	}
@@ -44,9 +44,9 @@ func (p Picture) HoldsOnStart(o model.Options, at time.Time) []hold.RunHold {
 }
 
 // DueHolds is like HoldsOf, without the hosts that wait for the first ones anyway.
-func (p Picture) DueHolds(up *model.Upgrade, now time.Time) (due []hold.RunHold) {
+func (p Picture) DueHolds(up *model.Upgrade, now time.Time) (due []lease.RunHold) {
 	for _, h := range p.HoldsOf(up, now) {
-		baked := up.Bake != nil && (up.Bake.Over || up.Bake.Passed >= dispatch.BakeTime(up.Options))
+		baked := up.Bake != nil && (up.Bake.Over || up.Bake.Passed >= spec.BakeTime(up.Options))
 		if len(up.Options.First) > 0 && !baked {
 			h.Hosts = slices.DeleteFunc(slices.Clone(h.Hosts), func(id string) bool { return !slices.Contains(up.Options.First, id) })
 		}

@@ -3,8 +3,8 @@ package ledger
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

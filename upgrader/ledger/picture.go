@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/policy"
 )
 
 // Picture is a consistent snapshot of the upgrade record and its context.
@@ -40,7 +40,7 @@ type Picture struct {
 	Restarting       string                  // see fsm.View.Restarting
 
 	// These fields are set from fsm.ServingLevel on.
-	Holds     hold.HoldRecord
+	Holds     lease.HoldRecord
 	Approving []model.PatchSchedule // the schedules that require approval
 
 	Migrations  model.MigrationRecord // set from fsm.DataLevel on
@@ -146,7 +146,7 @@ func (p Picture) Mixed() bool {
 }
 
 // Above reports whether a member's version is newer than the cluster version.
-func (p Picture) Above(m model.Member) bool { return policy.Older(p.Cluster.Version, m.Version) }
+func (p Picture) Above(m model.Member) bool { return release.Older(p.Cluster.Version, m.Version) }
 
 // Origin returns the binary that a rollback of the next upgrade would restore on m. That is m's current
 // binary, unless an uncompleted upgrade left it above the cluster version.

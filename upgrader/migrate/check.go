@@ -8,12 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/logtail"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/logtail"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/migrate/program"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -26,17 +25,17 @@ const (
 )
 
 // Estimate asks a migration how much work it has. The migration has read-only access.
-func (r *Runner) Estimate(ctx context.Context, up *model.Upgrade, m model.Migration) (program.Estimate, error) {
+func (r *Runner) Estimate(ctx context.Context, up *model.Upgrade, m model.Migration) (Estimate, error) {
 	return r.runReadOnly(ctx, up, m, verbEstimate)
 }
 
 // runReadOnly runs a migration's program on this member with read-only access.
-func (r *Runner) runReadOnly(ctx context.Context, up *model.Upgrade, m model.Migration, verb string) (e program.Estimate, err error) {
-	err = r.launch(ctx, up, m, verb, model.Pass{Action: m.Name, Reads: true}, func(one *program.Program) error {
+func (r *Runner) runReadOnly(ctx context.Context, up *model.Upgrade, m model.Migration, verb string) (e Estimate, err error) {
+	err = r.launch(ctx, up, m, verb, model.Pass{Action: m.Name, Reads: true}, func(one *Program) error {
 		one.Log = func(text string) {
 			r.Log.Debug(logtail.MigrationOutput, "migration", m.Name, "verb", verb, "text", text)
 		}
-		one.Estimate = func(got program.Estimate) { e = got }
+		one.Estimate = func(got Estimate) { e = got }
 		return one.Run(ctx, "")
 	})
 	return e, err

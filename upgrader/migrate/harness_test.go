@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
@@ -106,7 +106,7 @@ func finished(t *testing.T, scripts map[string]string) (*testMember, *Runner) {
 		extra += "  - {name: " + name + ", phase: migrate}\n"
 	}
 	p := newTestMember(t, all...)
-	p.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.StampText("theseusd", "1.1.0")), 0o755))
+	p.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(release.StampText("theseusd", "1.1.0")), 0o755))
 	var archive bytes.Buffer
 	bins := map[string]string{platform(): dir}
 	p.do(staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: bins, Extra: []byte(extra), Migrations: bins}))

@@ -13,7 +13,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/child"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/migrate/program"
 )
 
 // The verbs passed to a migration's program as its only argument.
@@ -29,13 +28,13 @@ const settings = "/etc/theseus"
 
 // launch extracts a migration's program, issues a temporary API credential (a pass) for it, and calls f to
 // run it. It removes both afterwards.
-func (r *Runner) launch(ctx context.Context, up *model.Upgrade, m model.Migration, verb string, pass model.Pass, f func(*program.Program) error) error {
+func (r *Runner) launch(ctx context.Context, up *model.Upgrade, m model.Migration, verb string, pass model.Pass, f func(*Program) error) error {
 	dir, path, err := r.unpack(ctx, up.Archive, m)
 	if err != nil {
 		return fmt.Errorf("unpack the migration %s: %w", m.Name, err)
 	}
 	secret, done := r.passes.issue(pass)
-	one := program.Program{Path: path, Args: []string{verb}, Dir: dir, Memory: m.Memory, Polite: true, Files: r.files(dir), Env: []string{
+	one := Program{Path: path, Args: []string{verb}, Dir: dir, Memory: m.Memory, Polite: true, Files: r.files(dir), Env: []string{
 		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + dir, "TMPDIR=" + dir, "LANG=C",
 		"THESEUS_ENDPOINT=" + r.Endpoint, "THESEUS_TOKEN=" + secret, "THESEUS_CA_CERT=" + r.CACert,
 		"THESEUS_MIGRATION=" + m.Name, "THESEUS_PHASE=" + string(m.Phase), "THESEUS_FROM=" + up.From, "THESEUS_TO=" + up.Archive.Version,

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/migrate/program"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -94,12 +93,12 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	if j.Migration.Undo {
 		verb = verbUndo
 	}
-	err = r.launch(ctx, up, m, verb, model.Pass{Job: j.ID, Epoch: j.Epoch, Action: j.Action}, func(one *program.Program) error {
+	err = r.launch(ctx, up, m, verb, model.Pass{Job: j.ID, Epoch: j.Epoch, Action: j.Action}, func(one *Program) error {
 		one.Env = append(one.Env, "THESEUS_JOB="+j.ID, fmt.Sprintf("THESEUS_ATTEMPT=%d", j.Attempts+1))
 		one.Polite = !j.Migration.Holds
 		one.Deadline = cmp.Or(m.Deadline, model.DefaultMigrationDeadline)
 		one.Log = func(text string) { a.Log("%s", text) }
-		one.Keep = func(ctx context.Context, c program.Checkpoint) error {
+		one.Keep = func(ctx context.Context, c Checkpoint) error {
 			if err := a.Save(ctx, c.Done, c.Total, c.Token); err != nil {
 				return err
 			}

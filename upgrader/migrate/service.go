@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -58,12 +58,12 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 // repeatPast returns the command that runs a migration of an unstaged upgrade, in the clusters that have its version
 // on every host.
 func repeatPast(p ledger.Picture, up *model.Upgrade, m model.Migration) (c fsm.JobMigrate, ok bool) {
-	job, _ := dataplan.MigrationJob(up, m, p.Members, p.ServiceData.Owed)
+	job, _ := service.MigrationJob(up, m, p.Members, p.ServiceData.Owed)
 	if job == nil {
 		return c, false
 	}
 	job.Clusters = slices.DeleteFunc(job.Clusters, func(t model.MigrationTarget) bool {
-		return len(dataplan.Lagging(*job, t.Cluster, p.Members)) > 0
+		return len(service.Lagging(*job, t.Cluster, p.Members)) > 0
 	})
 	c = fsm.JobMigrate{Upgrade: up.ID, Action: m.Name, Phase: m.Phase, Service: job, Past: true}
 	return c, len(job.Clusters) > 0

@@ -10,15 +10,13 @@ import (
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/notify/post"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // deliver starts an attempt for each receiver with a pending message, unless it is busy or backing off. sleep
 // is the time until the next attempt is due.
-func (s *Sender) deliver(ctx context.Context, box outbox.OutboxRecord, now time.Time) (sleep time.Duration) {
+func (s *Sender) deliver(ctx context.Context, box fsm.OutboxRecord, now time.Time) (sleep time.Duration) {
 	sleep = time.Hour
 	for _, r := range box.Receivers {
 		l := s.receivers[r.Name]
@@ -37,14 +35,14 @@ func (s *Sender) deliver(ctx context.Context, box outbox.OutboxRecord, now time.
 		due := l.until
 		if d.Claimed != "" { // claimed by another leader, or by this one before a restart
 			began := s.since(fmt.Sprint(n.ID, r.Name, d.Attempts), now)
-			due = began.Add(cmp.Or(s.Patience, post.PostLimitFor(r)+peer.Limit))
+			due = began.Add(cmp.Or(s.Patience, PostLimitFor(r)+peer.Limit))
 		}
 		if left := due.Sub(now); left > 0 {
 			sleep = min(sleep, left)
 			continue
 		}
 		l.busy = true
-		a := outbox.SendAttempt{ID: n.ID, To: r.Name, Number: d.Attempts + 1, Member: s.Self.ID}
+		a := fsm.SendAttempt{ID: n.ID, To: r.Name, Number: d.Attempts + 1, Member: s.Self.ID}
 		go s.attempt(context.WithoutCancel(ctx), r, *n, a, l)
 	}
 	return sleep
@@ -53,7 +51,7 @@ func (s *Sender) deliver(ctx context.Context, box outbox.OutboxRecord, now time.
 // next returns the receiver's pending message with the fewest attempts, so that a rejected message does not
 // block the others. The message that resolves a trouble is never sent before the one that announces it,
 // because a pager's incident would then stay open.
-func (s *Sender) next(box outbox.OutboxRecord, to string) (next *model.Notice, of model.Delivery) {
+func (s *Sender) next(box fsm.OutboxRecord, to string) (next *model.Notice, of model.Delivery) {
 	pending := map[string]bool{} // by ID
 	for i, n := range box.Notices {
 		for _, d := range n.Deliveries {
@@ -70,7 +68,7 @@ func (s *Sender) next(box outbox.OutboxRecord, to string) (next *model.Notice, o
 }
 
 // attempt sends a message and records the result, even if the leader has changed meanwhile.
-func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a outbox.SendAttempt, l *receiverState) {
+func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a fsm.SendAttempt, l *receiverState) {
 	defer func() { s.ended <- r.Name }()
 	if err := s.ledger().Propose(ctx, fsm.OpNoticeClaim, a); err != nil {
 		l.until = time.Now().Add(errorDelay)
@@ -106,7 +104,7 @@ func (s *Sender) send(ctx context.Context, r model.Receiver, n model.Notice) err
 
 // retryDelay doubles with each failure, and is at least the receiver's Retry-After.
 func retryDelay(failures int, err error) time.Duration {
-	return max(min(minRetryDelay<<min(failures, 16), maxRetryDelay), min(post.RetryAfter(err), maxRetryAfter))
+	return max(min(minRetryDelay<<min(failures, 16), maxRetryDelay), min(RetryAfter(err), maxRetryAfter))
 }
 
 // expired reports whether a message is too old to be retried.

@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm/outbox"
-	"github.com/theseusd/theseus/upgrader/notify/post"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 func TestRetryDelay_RetryAfter(t *testing.T) {
@@ -17,7 +16,7 @@ func TestRetryDelay_RetryAfter(t *testing.T) {
 			w.Header().Set("Retry-After", header)
 			w.WriteHeader(http.StatusTooManyRequests)
 		}))
-		err := post.NewPoster().Send(t.Context(), model.Receiver{URL: s.URL, Secret: post.NewSecret()}, model.Notice{})
+		err := NewPoster().Send(t.Context(), model.Receiver{URL: s.URL, Secret: NewSecret()}, model.Notice{})
 		s.Close()
 		if got := retryDelay(0, err); got != want {
 			t.Errorf("Retry-After %q: the next attempt is after %s: %v", header, got, err)
@@ -27,7 +26,7 @@ func TestRetryDelay_RetryAfter(t *testing.T) {
 
 func TestNext_SendsTroubleStartBeforeEnd(t *testing.T) {
 	about := model.NoticeData{Trouble: "down"}
-	box := outbox.OutboxRecord{Notices: []model.Notice{
+	box := fsm.OutboxRecord{Notices: []model.Notice{
 		{ID: "down", About: about, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},
 		{ID: "up", About: about, Deliveries: []model.Delivery{{To: "pager"}, {To: "chat"}}},
 	}}

@@ -8,17 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -64,9 +64,9 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 }
 
 func revertedText(u *model.Upgrade, row model.Progress, member string) string {
-	one := *pass.PassOf(u, row.Service)
+	one := *service.PassOf(u, row.Service)
 	one.Members, one.From = []model.Progress{row}, row.From
-	from, to := pass.Versions(&one)
+	from, to := service.Versions(&one)
 	return kind.Of(u).Reverted(row, member, to, from)
 }
 
@@ -100,7 +100,7 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 
 // subject names an upgrade in a message.
 func subject(u *model.Upgrade) string {
-	from, to := pass.Versions(u)
+	from, to := service.Versions(u)
 	text := kind.Of(u).Subject(u.Archive, from, to)
 	if on := u.Options.More[model.OptionOn]; on != "" {
 		text += fmt.Sprintf(" on %.200s", on)
@@ -174,7 +174,7 @@ func heldUp(p ledger.Picture) (all []model.Notice) {
 	return all
 }
 
-func waitNotice(p ledger.Picture, u *model.Upgrade, w *runview.WaitingFor, key string) model.Notice {
+func waitNotice(p ledger.Picture, u *model.Upgrade, w *view.WaitingFor, key string) model.Notice {
 	n := newNotice(p, u, model.NoticeWaiting, key)
 	n.About.Reason, n.About.Choices = w.What, w.Choices
 	return n
@@ -194,7 +194,7 @@ func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
 }
 
 // commands returns only the commands among the choices, because the other advice changes as members catch up.
-func commands(w *runview.WaitingFor) (all string) {
+func commands(w *view.WaitingFor) (all string) {
 	for _, c := range w.Options {
 		if c.Command != "" {
 			all += " " + c.String()

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // announcesFault reports whether a message of its kind asks a person to act. run is the message's run, or nil. When a run's
@@ -80,7 +80,7 @@ func (s *Sender) calls(now time.Time) ([]model.OperatorCall, error) {
 // withNeed puts the answer into a message's data and its text, which was written when the message was queued.
 func withNeed(n model.Notice, needed bool) model.Notice {
 	n.About.NeedsOperator = needed
-	n.Text = strings.Replace(n.Text, runview.NeedsYouLine(!needed), runview.NeedsYouLine(needed), 1)
+	n.Text = strings.Replace(n.Text, view.NeedsYouLine(!needed), view.NeedsYouLine(needed), 1)
 	return n
 }
 

@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/testrecords"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -77,13 +77,13 @@ func TestNeedsOperator_AsOnTheScreen(t *testing.T) {
 		Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Members: []model.Progress{{ID: "n1"}}}})
 	for run, want := range map[string]bool{"u": true, "other": false} {
 		s := New(Config{Records: r, Hosts: calling{{Run: run, Command: "theseus host give-up n1"}}})
-		wait := model.Notice{Type: model.NoticeWaiting, Text: runview.NeedsYouLine(!want),
+		wait := model.Notice{Type: model.NoticeWaiting, Text: view.NeedsYouLine(!want),
 			About: model.NoticeData{Upgrade: "u", Choices: []string{"wait"}}}
 		n, err := s.withAnswer(wait)
 		if err != nil || n.About.NeedsOperator != want || n.About.Choices[0] != "wait" {
 			t.Errorf("a call for the run %s gives %+v, %v", run, n.About, err)
 		}
-		if !strings.HasPrefix(n.Text, runview.NeedsYouLine(want)) {
+		if !strings.HasPrefix(n.Text, view.NeedsYouLine(want)) {
 			t.Errorf("a call for the run %s gives the text %q", run, n.Text)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -91,7 +90,7 @@ type receiverState struct {
 
 // New returns a Sender. Call Run to start it.
 func New(c Config) *Sender {
-	s := &Sender{Config: c, ended: make(chan string, outbox.ReceiversMost)}
+	s := &Sender{Config: c, ended: make(chan string, fsm.ReceiversMost)}
 	s.reset()
 	return s
 }
@@ -227,7 +226,7 @@ func (s *Sender) since(what string, now time.Time) time.Time {
 	return s.seen[what]
 }
 
-func (s *Sender) snapshot() (p ledger.Picture, box outbox.OutboxRecord, err error) {
+func (s *Sender) snapshot() (p ledger.Picture, box fsm.OutboxRecord, err error) {
 	err = s.Records.View(func(v *fsm.View) error {
 		if p, err = ledger.Read(v); err != nil {
 			return err

@@ -16,8 +16,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
-	"github.com/theseusd/theseus/upgrader/notify/post"
 )
 
 // records is one store shared by all members of a test cluster.
@@ -170,7 +168,7 @@ func newRecords(t *testing.T) *records {
 // member runs a Sender until end is called or the test ends.
 func (r *records) member(t *testing.T, name string, claimTimeout time.Duration) (p *testMember, end func()) {
 	p = &testMember{records: r, change: make(chan struct{}), polled: make(chan struct{})}
-	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: post.NewPoster(), Patience: claimTimeout, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: NewPoster(), Patience: claimTimeout, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = s.Run(ctx) }()
@@ -220,7 +218,7 @@ func runOf(move ...model.Phase) (all []fsm.Command) {
 func TestSender_DeliversOnceDespiteLeaderChanges(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
 	h.set(true)
-	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}))
+	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: NewSecret()}}))
 	one, end := r.member(t, "n1", time.Minute)
 	two, _ := r.member(t, "n2", time.Minute)
 	one.lead(true)
@@ -262,7 +260,7 @@ func TestSender_DeliversOnceDespiteLeaderChanges(t *testing.T) {
 // The leader sent the message but could not record that, so the next leader resends it with the same id.
 func TestSender_ResendsIfDeliveryWasNotRecorded(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
-	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}))
+	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: NewSecret()}}))
 	r.must(t, runOf(model.PhaseFailed)...)
 	one, _ := r.member(t, "n1", time.Second)
 	h.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
@@ -292,7 +290,7 @@ func TestSender_GivesUpOldMessage(t *testing.T) {
 	h.set(true)
 	old := fsm.New(fsm.OpNoticePut, fsm.NoticePut{Notice: model.Notice{ID: "old", Type: model.NoticeFailed}})
 	old.At = time.Now().Add(-maxAge - time.Minute).Format(time.RFC3339Nano)
-	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}), old)
+	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: NewSecret()}}), old)
 	one, _ := r.member(t, "n1", time.Hour)
 	one.lead(true)
 	r.until(t, func(s model.ReceiverStatus) bool {
@@ -323,13 +321,13 @@ func TestIssue_UnreachableReceiver(t *testing.T) {
 
 // A chat service rejects one message as too long, and accepts the next.
 func TestIssue_RejectedMessage(t *testing.T) {
-	box := outbox.OutboxRecord{Receivers: []model.Receiver{{Name: "ops"}}}
+	box := fsm.OutboxRecord{Receivers: []model.Receiver{{Name: "ops"}}}
 	for _, id := range []string{"long", "short"} {
 		box.Add(model.Notice{ID: id, At: "2026-12-22T00:00:00Z"})
-		box.Claim(outbox.SendAttempt{ID: id, To: "ops", Number: 1}, "")
+		box.Claim(fsm.SendAttempt{ID: id, To: "ops", Number: 1}, "")
 	}
-	box.End(outbox.SendAttempt{ID: "long", To: "ops", Number: 1}, "", "it answered 400 Bad Request", false)
-	box.End(outbox.SendAttempt{ID: "short", To: "ops", Number: 1}, "2026-12-22T00:00:01Z", "", false)
+	box.End(fsm.SendAttempt{ID: "long", To: "ops", Number: 1}, "", "it answered 400 Bad Request", false)
+	box.End(fsm.SendAttempt{ID: "short", To: "ops", Number: 1}, "2026-12-22T00:00:01Z", "", false)
 	s := statusOf(box, box.Receivers[0])
 	if s.Waiting != 1 || s.Received == "" || !strings.Contains(issueOf(s, time.Date(2026, 12, 22, 1, 0, 0, 0, time.UTC)), "it answered 400") {
 		t.Errorf("%+v", s)
@@ -339,7 +337,7 @@ func TestIssue_RejectedMessage(t *testing.T) {
 // While the old leader is still sending a message, the new leader sends the others and leaves that one alone.
 func TestSender_SkipsMessageThatOldLeaderIsSending(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
-	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}))
+	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: NewSecret()}}))
 	one, _ := r.member(t, "n1", time.Hour)
 	two, _ := r.member(t, "n2", time.Hour)
 	slow, proceed := make(chan struct{}), make(chan struct{})

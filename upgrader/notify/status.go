@@ -7,9 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/notify/post"
 )
 
 // issueThreshold is how long a message may be pending before that is reported as an issue.
@@ -30,8 +28,8 @@ func receivers(records ledger.Records) (all []model.ReceiverStatus, err error) {
 	return all, err
 }
 
-func statusOf(box outbox.OutboxRecord, r model.Receiver) model.ReceiverStatus {
-	s := model.ReceiverStatus{Name: r.Name, Place: post.ReceiverPlace(r), Events: append([]string{}, r.Events...), Signed: r.Secret != ""}
+func statusOf(box fsm.OutboxRecord, r model.Receiver) model.ReceiverStatus {
+	s := model.ReceiverStatus{Name: r.Name, Place: ReceiverPlace(r), Events: append([]string{}, r.Events...), Signed: r.Secret != ""}
 	over := "" // why the last finished message was given up, if it was
 	for _, n := range box.Notices {
 		for _, d := range n.Deliveries {

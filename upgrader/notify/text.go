@@ -3,13 +3,13 @@ package notify
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // withText gives a new message its text, unless it has one. That reads large records, so it is not done for each message
@@ -36,7 +36,7 @@ func (s *Sender) withText(p ledger.Picture, n model.Notice) (model.Notice, error
 
 // textOf returns the summary of a run, which may be from the history. It quotes no output of a migration or a backup.
 func textOf(p ledger.Picture, u *model.Upgrade) (string, error) {
-	var run runview.Run
+	var run view.Run
 	if slices.Contains(p.Runs(), u) {
 		run = report.View(p.For(u))
 	} else {
@@ -46,5 +46,5 @@ func textOf(p ledger.Picture, u *model.Upgrade) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return runview.Summarize(run).Text() + "\nRun: " + target.Short(u.ID) + ", " + subject(u), nil
+	return view.Summarize(run).Text() + "\nRun: " + target.Short(u.ID) + ", " + subject(u), nil
 }

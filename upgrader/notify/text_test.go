@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/testrig/endings"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/endings"
 )
 
 var update = flag.Bool("update", false, "write the golden files")

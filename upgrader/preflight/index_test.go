@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/upgrader/table/drawn"
+	"github.com/theseusd/theseus/internal/testrig/drawn"
 )
 
 // descriptionFile has a paragraph for each finding: the line "NAME: SEVERITY, ...", and then its meaning.

@@ -3,9 +3,9 @@ package preflight
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // Names of findings. They are stable, since operators and scripts use them.
@@ -50,7 +50,7 @@ const (
 func Ignorable() []string {
 	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
 	names = append(names, model.IgnoreCluster, HeldUp, model.IgnoreBlackout, model.IgnoreAlerts)
-	names = slices.Concat(names, pass.SoftFindings(), kind.Ignorable())
+	names = slices.Concat(names, service.SoftFindings(), kind.Ignorable())
 	slices.Sort(names)
 	return names
 }

@@ -4,10 +4,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/schedule"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // approvalOf returns the audit entry that started or scheduled an upgrade, or that set the patch schedule.
@@ -18,7 +18,7 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 	}
 	for _, approves := range []func(model.Act) bool{
 		func(a model.Act) bool { return a.At == u.Started },
-		func(a model.Act) bool { return a.At == schedule.ScheduleState(&u).Made },
+		func(a model.Act) bool { return a.At == rollout.ScheduleState(&u).Made },
 		func(a model.Act) bool { return a.At <= u.Started && kind.Of(&u).ApprovedBy(&u, a) },
 	} {
 		if i := slices.IndexFunc(acts, approves); i >= 0 {

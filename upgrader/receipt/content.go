@@ -4,12 +4,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/receiptfile"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -49,7 +49,7 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 		return r, err
 	}
 	if some {
-		r.Previous = receiptfile.ReceiptDigest(last.Receipt)
+		r.Previous = export.ReceiptDigest(last.Receipt)
 	}
 	if p.Members, err = ledger.WithFormer(v, p.Members, u); err != nil {
 		return r, err
@@ -103,7 +103,7 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 // the instance ended on it. For a failed host this relies on the host's own report.
 func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Executable {
 	ran := []model.Executable{{Version: row.From, Image: row.Image}}
-	target, in := pass.TargetImage(u, row), m.Instance(row.Service)
+	target, in := service.TargetImage(u, row), m.Instance(row.Service)
 	if target != row.Image && (rollout.Finished(row) || row.Step != model.StepReverted && in != nil && in.Image == target) {
 		ran = append(ran, model.Executable{Version: u.Archive.Build(row.Service).Version, Image: target})
 	}

@@ -10,12 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/evidence"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/receiptfile"
-	"github.com/theseusd/theseus/upgrader/impact"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -107,7 +106,7 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 	if now.Sub(m.since) < settleDelay {
 		return true, nil
 	}
-	impact.CollectImpact(ctx, m.Cluster, p.Members)
+	CollectImpact(ctx, m.Cluster, p.Members)
 	if p, u, _, err = m.look(); err != nil || u == nil {
 		return false, err
 	}
@@ -151,11 +150,11 @@ func (m *Maker) make(ctx context.Context, p ledger.Picture, u model.Upgrade) err
 		return err
 	}
 	r.Signed, r.By = time.Now().UTC().Format(time.RFC3339), m.Self.Name
-	key, chain, err := m.Cluster.Purposed(receiptfile.ReceiptPurpose)
+	key, chain, err := m.Cluster.Purposed(export.ReceiptPurpose)
 	if err != nil {
 		return fmt.Errorf("get a key for the receipt: %w", err)
 	}
-	signed, err := receiptfile.SignReceipt(r, key, chain)
+	signed, err := export.SignReceipt(r, key, chain)
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/receiptfile"
 )
 
 // soloCluster is a cluster of one, which applies proposals directly to its store.
@@ -56,7 +56,7 @@ func (l *soloCluster) receipts(runs ...string) (all []model.Receipt) {
 			if err != nil {
 				return err
 			}
-			r, err := receiptfile.VerifyReceipt(one.Receipt, l.ca)
+			r, err := export.VerifyReceipt(one.Receipt, l.ca)
 			if err != nil {
 				return err
 			}

@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // chooseStage is the remedy when nothing is staged.
@@ -85,7 +84,7 @@ func CompletedText(up *model.Upgrade) string {
 
 // completedAt returns " at TIME", or "" if the completion's line has been trimmed from the transcript.
 func completedAt(up *model.Upgrade) string {
-	for _, l := range transcript.ReadTranscript(up, nil) {
+	for _, l := range ReadTranscript(up, nil) {
 		if l.Completes() {
 			return " at " + l.At
 		}

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/policy"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -35,7 +35,7 @@ func enteredOnLaterVersion(up *model.Upgrade, m model.Member) bool {
 	if row == nil {
 		return m.Image == up.Archive.Images[m.Platform]
 	}
-	return rollout.Included(*row) && policy.Older(up.From, row.From)
+	return rollout.Included(*row) && release.Older(up.From, row.From)
 }
 
 // BoundText returns why an upgrade cannot be rolled back, or "".

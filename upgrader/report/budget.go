@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 

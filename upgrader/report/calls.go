@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 

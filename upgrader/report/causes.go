@@ -5,17 +5,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // causesOf returns the typed causes of the wait of the run in p. Package runview has their words.
-func causesOf(p ledger.Picture) []runview.Cause {
+func causesOf(p ledger.Picture) []view.Cause {
 	up := p.Upgrade
 	if rollbackOf(up) == model.BackDone {
 		return append(unfinishedCauses(p), strandedCauses(p)...)
@@ -29,7 +29,7 @@ func causesOf(p ledger.Picture) []runview.Cause {
 		return nil
 	}
 	if j := p.Job; j != nil && j.State == model.JobFailed && !rollout.Undoing(j) {
-		return []runview.Cause{{Kind: runview.CauseMigration, Name: j.Action, Detail: j.Error}}
+		return []view.Cause{{Kind: view.CauseMigration, Name: j.Action, Detail: j.Error}}
 	}
 	if up.Phase != model.PhaseRolling || up.Turn != nil {
 		return wayBackCauses(p)
@@ -38,7 +38,7 @@ func causesOf(p ledger.Picture) []runview.Cause {
 }
 
 // strandedCauses returns one cause for the hosts that are still held after the way back of an outage, or nil.
-func strandedCauses(p ledger.Picture) []runview.Cause {
+func strandedCauses(p ledger.Picture) []view.Cause {
 	o := p.Upgrade.Outage
 	if o == nil {
 		return nil
@@ -54,16 +54,16 @@ func strandedCauses(p ledger.Picture) []runview.Cause {
 		return nil
 	}
 	slices.Sort(ids)
-	return []runview.Cause{{Kind: runview.CauseStranded, Hosts: shownNames(p, ids)}}
+	return []view.Cause{{Kind: view.CauseStranded, Hosts: shownNames(p, ids)}}
 }
 
 // haltCauses returns the cause of an outage that waits for an operator, unless its way back has failed. o may be nil.
-func haltCauses(o *model.Outage) []runview.Cause {
+func haltCauses(o *model.Outage) []view.Cause {
 	switch {
 	case haltedBeforeUndo(o):
-		return []runview.Cause{{Kind: runview.CauseOutage}}
+		return []view.Cause{{Kind: view.CauseOutage}}
 	case o != nil && o.Halted && !o.Stage.Back():
-		return []runview.Cause{{Kind: runview.CauseHalted}}
+		return []view.Cause{{Kind: view.CauseHalted}}
 	}
 	return nil
 }
@@ -74,17 +74,17 @@ func haltedBeforeUndo(o *model.Outage) bool {
 }
 
 // unfinishedCauses returns the migrations of the run's package that are still unfinished, if an operator must act on them.
-func unfinishedCauses(p ledger.Picture) (all []runview.Cause) {
+func unfinishedCauses(p ledger.Picture) (all []view.Cause) {
 	for _, o := range p.ServiceData.Owed {
-		if dataplan.ContinuesOwed(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
-			all = append(all, runview.Cause{Kind: runview.CauseUnfinished, Name: o.Name})
+		if service.ContinuesOwed(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
+			all = append(all, view.Cause{Kind: view.CauseUnfinished, Name: o.Name})
 		}
 	}
 	return all
 }
 
 // wayBackCauses returns one cause for all hosts that wait because they have lost a way back, or nil.
-func wayBackCauses(p ledger.Picture) []runview.Cause {
+func wayBackCauses(p ledger.Picture) []view.Cause {
 	up := p.Upgrade
 	if up.Phase != model.PhaseRolling || model.WaitWayBack.AcceptedBy(up.Options) {
 		return nil
@@ -101,7 +101,7 @@ func wayBackCauses(p ledger.Picture) []runview.Cause {
 	if len(ids) == 0 {
 		return nil
 	}
-	return []runview.Cause{{Kind: runview.CauseWayBack, Hosts: shownNames(p, ids), Detail: why}}
+	return []view.Cause{{Kind: view.CauseWayBack, Hosts: shownNames(p, ids), Detail: why}}
 }
 
 func waitingHosts(p ledger.Picture) []string {
@@ -114,48 +114,48 @@ func waitingHosts(p ledger.Picture) []string {
 	return shownNames(p, ids)
 }
 
-func bakeCauses(p ledger.Picture) (all []runview.Cause) {
+func bakeCauses(p ledger.Picture) (all []view.Cause) {
 	up := p.Upgrade
-	if !dispatch.Baking(up) || up.Bake == nil {
+	if !spec.Baking(up) || up.Bake == nil {
 		return nil
 	}
-	whole := dispatch.BakeTime(up.Options)
+	whole := spec.BakeTime(up.Options)
 	baked := timetext.Span(min(up.Bake.Passed, whole).Round(time.Second)) + " of " + timetext.Span(whole)
 	for _, w := range up.Bake.Waits() {
-		c := runview.Cause{Kind: runview.CauseFirstIll, Hosts: shownNames(p, []string{w.Member}), Detail: w.Why, Baked: baked}
+		c := view.Cause{Kind: view.CauseFirstIll, Hosts: shownNames(p, []string{w.Member}), Detail: w.Why, Baked: baked}
 		switch w.Cause {
 		case model.BakeAlert, model.BakeAlertRepeated: // see holdCauses
 			continue
 		case model.BakeSilent:
-			c.Kind = runview.CauseFirstDown
+			c.Kind = view.CauseFirstDown
 		case model.BakeApproval:
-			c = runview.Cause{Kind: runview.CauseApproval, Hosts: waitingHosts(p)}
+			c = view.Cause{Kind: view.CauseApproval, Hosts: waitingHosts(p)}
 		}
 		all = append(all, c)
 	}
 	if up.Bake.Wait == nil && up.Bake.Passed < whole {
-		all = append(all, runview.Cause{Kind: runview.CauseBake, Hosts: shownNames(p, up.Options.First), Baked: baked})
+		all = append(all, view.Cause{Kind: view.CauseBake, Hosts: shownNames(p, up.Options.First), Baked: baked})
 	}
 	return all
 }
 
 // holdCauses returns the blackouts and the alerts that hold a waiting host now, or that stop the clock of a bake.
-func holdCauses(p ledger.Picture) (all []runview.Cause) {
+func holdCauses(p ledger.Picture) (all []view.Cause) {
 	up, now := p.Upgrade, time.Now()
 	due := p.DueHolds(up, now)
 	for _, h := range p.HoldsOf(up, now) {
-		if len(h.First) > 0 && dispatch.Baking(up) {
-			all = append(all, runview.Cause{Kind: runview.CauseAlerts, Name: h.Name, Hosts: shownNames(p, h.Hosts), Detail: h.Why})
+		if len(h.First) > 0 && spec.Baking(up) {
+			all = append(all, view.Cause{Kind: view.CauseAlerts, Name: h.Name, Hosts: shownNames(p, h.Hosts), Detail: h.Why})
 		}
 	}
 	for _, h := range due {
-		c := runview.Cause{Kind: runview.CauseAlerts, Name: h.Name, Hosts: shownNames(p, h.Hosts), Detail: h.Why}
+		c := view.Cause{Kind: view.CauseAlerts, Name: h.Name, Hosts: shownNames(p, h.Hosts), Detail: h.Why}
 		if h.Cause == model.WaitBlackout {
-			c.Kind = runview.CauseBlackout
+			c.Kind = view.CauseBlackout
 			c.Detail = p.Holds.Blackout(h.Name).Reason
 			c.Until = h.Until
 		}
-		listed := slices.ContainsFunc(all, func(other runview.Cause) bool { return other.Kind == c.Kind && other.Name == c.Name })
+		listed := slices.ContainsFunc(all, func(other view.Cause) bool { return other.Kind == c.Kind && other.Name == c.Name })
 		if !listed {
 			all = append(all, c)
 		}

@@ -3,10 +3,9 @@ package report
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/self"
-	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -25,7 +24,7 @@ var (
 	chooseForce   = offer("theseus system upgrade start --force", "retry this build, which failed before")
 	choosePause   = offer("theseus system upgrade pause", "pause after the current step")
 	chooseResume  = offer("theseus system upgrade resume", "")
-	chooseBack    = self.Self.Choices.Rollback
+	chooseBack    = kind.Self.Choices.Rollback
 	chooseUnstage = offer(unstageCommand, "")
 )
 

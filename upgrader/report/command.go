@@ -3,12 +3,12 @@ package report
 import (
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/outage"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/service/outage"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -45,12 +45,12 @@ func packageCommand(p ledger.Picture, version string) string {
 	return command
 }
 
-func actionOf(id, method, path, effect, undo string) runview.Action {
-	return runview.Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
+func actionOf(id, method, path, effect, undo string) view.Action {
+	return view.Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
 }
 
 // ActionFor returns the action for one of several runs. An action for the staged package stays as it is.
-func ActionFor(up *model.Upgrade, a runview.Action) runview.Action {
+func ActionFor(up *model.Upgrade, a view.Action) view.Action {
 	command := kind.Command(up, a.ID)
 	if words := strings.Fields(command); words[1] == "run" {
 		a.Command = command
@@ -61,7 +61,7 @@ func ActionFor(up *model.Upgrade, a runview.Action) runview.Action {
 }
 
 // StartAction returns the action that starts an upgrade, or continues a failed one.
-func StartAction(up *model.Upgrade, forced bool) runview.Action {
+func StartAction(up *model.Upgrade, forced bool) view.Action {
 	a := actionOf("start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")
 	if point := PointOf(up); point != nil {
 		a.Undo = "rollback, until the point of no return: " + strings.Join(point.When, ", ")
@@ -77,7 +77,7 @@ func StartAction(up *model.Upgrade, forced bool) runview.Action {
 
 // CancelAction returns the action that cancels a scheduled start, or a rollback that has only undone
 // migrations so far.
-func CancelAction(up *model.Upgrade) runview.Action {
+func CancelAction(up *model.Upgrade) view.Action {
 	if up.Schedule != nil {
 		return actionOf("cancel", "DELETE", "run", "the scheduled start is cancelled, and the package stays staged", "start")
 	}
@@ -85,17 +85,17 @@ func CancelAction(up *model.Upgrade) runview.Action {
 }
 
 // ResumeAction returns the action that resumes a paused run.
-func ResumeAction(up *model.Upgrade) runview.Action {
+func ResumeAction(up *model.Upgrade) view.Action {
 	return actionOf("resume", "POST", "resume", "the "+Noun(up)+" continues where it paused", "pause")
 }
 
 // PauseAction returns the action that pauses after the current step.
-func PauseAction() runview.Action {
+func PauseAction() view.Action {
 	return actionOf("pause", "POST", "pause", "the current step ends, and no new step starts", "resume")
 }
 
 // CompleteAction returns the action that completes an upgrade, or approves its point of no return.
-func CompleteAction(up *model.Upgrade) runview.Action {
+func CompleteAction(up *model.Upgrade) view.Action {
 	effect := kind.Of(up).Complete(up.Archive)
 	if rollout.HeldAtPoint(up) {
 		effect = "the next host passes the point of no return: " + rollout.PointText(up, up.Pass)
@@ -104,7 +104,7 @@ func CompleteAction(up *model.Upgrade) runview.Action {
 }
 
 // RollbackAction returns the action that reverts every member.
-func RollbackAction(p ledger.Picture) runview.Action {
+func RollbackAction(p ledger.Picture) view.Action {
 	up := p.Upgrade
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
 	if risks := undoRisks(p); len(risks) > 0 {
@@ -124,7 +124,7 @@ func RollbackAction(p ledger.Picture) runview.Action {
 }
 
 // UnstageAction returns the action that deletes the package and stops a running upgrade.
-func UnstageAction(up *model.Upgrade) runview.Action {
+func UnstageAction(up *model.Upgrade) view.Action {
 	effect := "the package is deleted, and every member stays on the version that it runs"
 	if !kind.Of(up).HasPackage {
 		effect = runName(up) + " is deleted, and no further host is changed"
@@ -134,7 +134,7 @@ func UnstageAction(up *model.Upgrade) runview.Action {
 	} else if up.Status() == "working" {
 		effect = "the current step ends, then " + effect
 	} else if up.Phase == model.PhaseFinished && !up.Completed && kind.Of(up).HasPackage {
-		effect = "the upgrade is completed, and the package deleted; to return to " + pass.Origin(up) + ", use rollback instead"
+		effect = "the upgrade is completed, and the package deleted; to return to " + service.Origin(up) + ", use rollback instead"
 	} else if kind.Of(up).HasPackage {
 		effect += "; then another one can be staged"
 	}

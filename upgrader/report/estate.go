@@ -7,18 +7,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // Obstacle returns what blocks the run in p, or "". Unlike Obstructed, it includes other runs, maintenances and the
@@ -83,14 +81,14 @@ func overdue(up *model.Upgrade, row model.Progress) bool {
 }
 
 // bakeWait completes the wait of a run whose first hosts bake.
-func bakeWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
+func bakeWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
 	up := p.Upgrade
-	whole, first := dispatch.BakeTime(up.Options), slices.Clone(up.Options.First)
+	whole, first := spec.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
 	w.Await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole)))
 	switch {
 	case up.Bake == nil:
-	case dispatch.AwaitsApproval(up):
+	case spec.AwaitsApproval(up):
 		w.Subject, w.Since = up.Bake.Wait.Why, up.Bake.Wait.Since
 		w.Options[0] = offer("theseus run approve "+target.Short(up.ID), "")
 	case up.Bake.Wait != nil:
@@ -115,8 +113,8 @@ func bakeWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
 				w.Then += "; but only after " + holdText(p, h)
 			}
 		}
-	case !schedule.InWindow(up.Options, time.Now()):
-		w.Subject = "the next window, while the first hosts bake on: " + schedule.WindowText(up.Options.Window, time.Now())
+	case !rollout.InWindow(up.Options, time.Now()):
+		w.Subject = "the next window, while the first hosts bake on: " + rollout.WindowText(up.Options.Window, time.Now())
 	default:
 		w.Subject = "the last check of the first hosts, at the end of their bake"
 	}
@@ -127,11 +125,11 @@ func bakeWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
 func OnlyLacksApproval(p ledger.Picture) bool {
 	up := p.Upgrade
 	goesOn := up.Phase == model.PhaseRolling && up.Paused == nil && !up.Stop
-	return goesOn && p.NoLeader == "" && dispatch.AwaitsApproval(up)
+	return goesOn && p.NoLeader == "" && spec.AwaitsApproval(up)
 }
 
 // addFurtherWaits adds the approval and the holds that will remain when the first wait of a bake has ended.
-func addFurtherWaits(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
+func addFurtherWaits(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
 	up := p.Upgrade
 	for i, seen := range up.Bake.Waits() {
 		if i > 0 && seen.Cause == model.BakeApproval {
@@ -154,11 +152,11 @@ func chooseReview(up *model.Upgrade, effect string) choice {
 
 const andFor = "; and for "
 
-func holdText(p ledger.Picture, h hold.RunHold) string {
+func holdText(p ledger.Picture, h lease.RunHold) string {
 	return h.Why + ", on " + rollout.Names(h.Hosts, p.Members)
 }
 
-func offerIgnore(up *model.Upgrade, h hold.RunHold, w *runview.WaitingFor) {
+func offerIgnore(up *model.Upgrade, h lease.RunHold, w *view.WaitingFor) {
 	ignore := offer("theseus run resume "+target.Short(up.ID)+" --ignore "+h.Finding(), "")
 	if !slices.Contains(w.Options, ignore) {
 		w.Options = append(w.Options, ignore)
@@ -166,7 +164,7 @@ func offerIgnore(up *model.Upgrade, h hold.RunHold, w *runview.WaitingFor) {
 }
 
 // heldWait completes the wait of a run for blackouts and alerts.
-func heldWait(p ledger.Picture, w *runview.WaitingFor) *runview.WaitingFor {
+func heldWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
 	var reasons []string
 	for _, h := range p.DueHolds(p.Upgrade, time.Now()) {
 		reasons = append(reasons, holdText(p, h))

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -33,7 +33,7 @@ func TestWorking_AfterBake(t *testing.T) {
 
 func TestWaiting_AfterBakeHidesNoWait(t *testing.T) {
 	p := afterBake()
-	p.Holds.Blackouts = []hold.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
+	p.Holds.Blackouts = []lease.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
 	approval := model.BakeWait{Cause: model.BakeApproval, Why: "an approval"}
 	for _, waits := range [][]model.BakeWait{{approval}, {{Member: "a1", Cause: model.BakeAlert}, approval}} {
 		p.Upgrade.Bake.Wait = &waits[0]
@@ -50,7 +50,7 @@ func TestWaiting_AfterBakeHidesNoWait(t *testing.T) {
 func TestWaiting_BlackoutOutlastsBake(t *testing.T) {
 	p := afterBake()
 	p.Upgrade.Bake = &model.Bake{At: ledger.Stamp()}
-	p.Holds.Blackouts = []hold.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
+	p.Holds.Blackouts = []lease.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
 	if w := Waiting(p); !strings.Contains(w.Then, "holidays") {
 		t.Errorf("got %+v", w)
 	}
@@ -90,7 +90,7 @@ func TestWaiting_StartNamesBlackout(t *testing.T) {
 			Upgrade: &model.Upgrade{Phase: model.PhaseStaged,
 				Archive: model.Archive{Images: map[string]string{"linux/amd64": "new"}}},
 		}
-		p.Holds.Blackouts = []hold.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
+		p.Holds.Blackouts = []lease.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
 		c.change(&p)
 		if w := Waiting(p); strings.Contains(w.What, named) != c.named || !strings.HasPrefix(w.Choices[0], c.choice) {
 			t.Errorf("%s: got %+v", name, w)

@@ -5,16 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
-	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // This file estimates when a rollout ends. It uses the durations of the rollout's turns so far, or else the
@@ -84,7 +82,7 @@ func PassTime(past []model.Upgrade, service string, members []string, probation 
 // none.
 func PhaseTime(past []model.Upgrade, phase model.Phase) time.Duration {
 	for i := range past {
-		if took := transcript.PhaseTimes(transcript.ReadTranscript(&past[i], nil))[phase]; took > 0 {
+		if took := PhaseTimes(ReadTranscript(&past[i], nil))[phase]; took > 0 {
 			return took
 		}
 	}
@@ -128,7 +126,7 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
 	up := p.Upgrade
 	rows, probation := turnsLeft(up, p.Members), up.Options.Probation
-	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.InWindow(up.Options, now) || waitsAtPoint(up) {
+	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !rollout.InWindow(up.Options, now) || waitsAtPoint(up) {
 		return ""
 	}
 	known := append([]model.Upgrade{*up}, slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID })...)
@@ -170,7 +168,7 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 	times := turnTimes(up, "")
 	bakes := len(up.Options.First) > 0 && (up.Bake == nil || !up.Bake.Over)
 	rests := bakes || up.Paused != nil || up.Stop || p.Held(up, now)
-	if len(times) == 0 || rests || dispatch.Halted(up) || Obstacle(p) != "" || !schedule.InWindow(up.Options, now) {
+	if len(times) == 0 || rests || spec.Halted(up) || Obstacle(p) != "" || !rollout.InWindow(up.Options, now) {
 		return ""
 	}
 	turn := times.expected("") + up.Options.Probation
@@ -183,7 +181,7 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 		}
 	}
 	groups := p.Estate().Groups(up.Options.More[model.OptionApart])
-	groups = append(groups, lease.Group{Hosts: slices.Collect(maps.Keys(left)), Budget: dispatch.Parallel(up)})
+	groups = append(groups, lease.Group{Hosts: slices.Collect(maps.Keys(left)), Budget: spec.Parallel(up)})
 	if kind.Of(up).MayReboot(up.Archive) {
 		groups = append(groups, lease.Voters(votersOf(p)))
 	}
@@ -228,7 +226,7 @@ func turnsLeft(up *model.Upgrade, members map[string]model.Member) (rows []model
 		}
 	}
 	for _, name := range slices.Compact(services) {
-		for wave := range slices.Chunk(waiting[name], pass.MaxUnavailable(up, name)) {
+		for wave := range slices.Chunk(waiting[name], service.MaxUnavailable(up, name)) {
 			rows = append(rows, wave[0])
 		}
 	}

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -113,7 +113,7 @@ func FiguresOf(p ledger.Picture) Figures {
 		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
 		}
-		for _, row := range pass.ShownPass(up).Members {
+		for _, row := range service.ShownPass(up).Members {
 			if m, known := p.Members[row.ID]; known || !up.Completed {
 				f.add(row, m, up)
 			}
@@ -126,7 +126,7 @@ func FiguresOf(p ledger.Picture) Figures {
 func passFigures(p ledger.Picture) (all []PassFigures) {
 	up := p.Upgrade
 	for _, b := range up.Archive.Services {
-		part := pass.PassOf(up, b.Name)
+		part := service.PassOf(up, b.Name)
 		one := PassFigures{Service: b.Name, From: part.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}
 		for _, row := range part.Members {
 			one.Reverted[cmp.Or(uniqueName(p, p.Members[row.ID]), row.ID)] = row.Step == model.StepReverted && row.Attempt > 0

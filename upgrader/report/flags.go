@@ -1,10 +1,10 @@
 package report
 
 import (
-	"github.com/theseusd/theseus/internal/runoption"
-	"github.com/theseusd/theseus/internal/runoption/optiontext"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/option"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // flagsOf returns the options of a run that differ from their defaults, as sorted flags of the CLI. It omits those of
@@ -15,13 +15,13 @@ func flagsOf(o model.Options, members map[string]model.Member) []string {
 	}
 	o.Soak = 0
 	o.Exclude = optionsOf(o, members).Exclude
-	values := runoption.Of(&o)
+	values := option.Of(&o)
 	values["probation"] = []string{o.Probation.String()} // here 0 is a value
-	optiontext.RespellOptions(values, timetext.InHours)
-	for _, opt := range runoption.Table {
-		if opt.Group == runoption.Selecting || values.Text(opt.Name) == timetext.Span(opt.Default) {
+	spec.RespellOptions(values, timetext.InHours)
+	for _, opt := range option.Table {
+		if opt.Group == option.Selecting || values.Text(opt.Name) == timetext.Span(opt.Default) {
 			delete(values, opt.Name)
 		}
 	}
-	return optiontext.OptionFlags(values)
+	return spec.OptionFlags(values)
 }

@@ -4,16 +4,16 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // healthOf sorts the hosts of each service by their reports. causes are those of the run in p.
-func healthOf(p ledger.Picture, causes []runview.Cause) (all []runview.Health) {
+func healthOf(p ledger.Picture, causes []view.Cause) (all []view.Health) {
 	members := slices.SortedFunc(maps.Values(p.Members), func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) })
-	byService := map[string]runview.Health{}
+	byService := map[string]view.Health{}
 	for _, m := range members {
 		out := isOut(p, causes, m)
 		for _, in := range m.Services {
@@ -37,12 +37,12 @@ func healthOf(p ledger.Picture, causes []runview.Cause) (all []runview.Health) {
 }
 
 // isOut reports whether a member's last report may no longer hold.
-func isOut(p ledger.Picture, causes []runview.Cause, m model.Member) bool {
+func isOut(p ledger.Picture, causes []view.Cause, m model.Member) bool {
 	if p.Unable[m.ID] != "" || p.Troubles.DownSince(m.ID) != "" || p.MaintenanceOf(m.ID) != nil {
 		return true
 	}
 	for _, c := range causes {
-		silent := c.Kind == runview.CauseFirstDown || c.Kind == runview.CauseLost
+		silent := c.Kind == view.CauseFirstDown || c.Kind == view.CauseLost
 		if silent && slices.Contains(c.Hosts, m.Name) {
 			return true
 		}

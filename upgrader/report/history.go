@@ -6,34 +6,33 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // PastUpgrade holds the details of an ended upgrade.
 type PastUpgrade struct {
-	runview.Past
-	Runs       int                 `json:"runs"`
-	Options    runview.PastOptions `json:"options"` // of its last run
-	Transcript []string            `json:"transcript"`
-	Members    []PastMember        `json:"members"`
-	HandOvers  []runview.HandOver  `json:"hand-overs,omitempty"`
+	view.Past
+	Runs       int              `json:"runs"`
+	Options    view.PastOptions `json:"options"` // of its last run
+	Transcript []string         `json:"transcript"`
+	Members    []PastMember     `json:"members"`
+	HandOvers  []view.HandOver  `json:"hand-overs,omitempty"`
 
-	Summary         runview.Summary        `json:"summary"` // of this try, as it has ended
+	Summary         view.Summary           `json:"summary"` // of this try, as it has ended
 	FailedMigration *model.FailedMigration `json:"failed-migration,omitempty"`
 
 	// Set only for an upgrade of services.
-	Passes         []runview.Pass           `json:"passes,omitempty"`
-	Point          *runview.PointOfNoReturn `json:"point-of-no-return,omitempty"`
-	ServiceBackups []model.ServiceBackup    `json:"service-backups,omitempty"`
+	Passes         []view.Pass           `json:"passes,omitempty"`
+	Point          *view.PointOfNoReturn `json:"point-of-no-return,omitempty"`
+	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
 }
 
 // PastMember is one member's result in an ended upgrade.
@@ -52,15 +51,15 @@ type PastMember struct {
 	FromDeb string `json:"from-deb,omitempty"` // the Debian versions of From and Runs
 	RunsDeb string `json:"runs-deb,omitempty"`
 
-	Steps  []runview.StepTime `json:"steps"`
-	Impact *runview.Impact    `json:"impact,omitempty"` // absent if it was not probed
+	Steps  []view.StepTime `json:"steps"`
+	Impact *view.Impact    `json:"impact,omitempty"` // absent if it was not probed
 
 	Service string          `json:"service,omitempty"` // a member has one entry for each of its services
 	Host    *model.HostWork `json:"host,omitempty"`    // in a patch or a reboot
 }
 
 // History returns the ended upgrades, newest first.
-func History(v *fsm.View) ([]runview.Past, error) {
+func History(v *fsm.View) ([]view.Past, error) {
 	all, err := v.History()
 	if err != nil {
 		return nil, err
@@ -73,7 +72,7 @@ func History(v *fsm.View) ([]runview.Past, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := []runview.Past{}
+	list := []view.Past{}
 	for _, u := range all {
 		entry := Summary(u, now)
 		entry.TakenBack = takenBack(ledger.Picture{Former: now, Past: all}, &u)
@@ -118,14 +117,14 @@ func historyItem(v *fsm.View, id string, calls []model.OperatorCall) (PastUpgrad
 	}
 	shown := PastView(p, u)
 	detail := detailOf(u, members)
-	detail.Summary = runview.Summarize(shown)
+	detail.Summary = view.Summarize(shown)
 	detail.TakenBack = shown.TakenBack
 	detail.FailedMigration = shown.FailedMigration
 	return detail, nil
 }
 
 // HistoryLines returns the parsed transcript of an ended upgrade, or a NotFound problem.
-func HistoryLines(v *fsm.View, id string) ([]transcript.Line, error) {
+func HistoryLines(v *fsm.View, id string) ([]Line, error) {
 	u, members, err := findPast(v, id)
 	if err != nil {
 		return nil, err
@@ -134,12 +133,12 @@ func HistoryLines(v *fsm.View, id string) ([]transcript.Line, error) {
 }
 
 // Lines returns the parsed transcript of an upgrade. now holds the current members.
-func Lines(u *model.Upgrade, now []model.Member) []transcript.Line {
+func Lines(u *model.Upgrade, now []model.Member) []Line {
 	var names []string
 	for _, m := range now {
 		names = append(names, m.Name)
 	}
-	return transcript.ReadTranscript(u, names)
+	return ReadTranscript(u, names)
 }
 
 // findPast returns an ended upgrade, and the current members with its removed ones.
@@ -160,9 +159,9 @@ func findPast(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 }
 
 // Summary returns an upgrade's entry in the history list. now holds the current members by ID.
-func Summary(u model.Upgrade, now map[string]model.Member) runview.Past {
-	from, to := pass.Labels(&u)
-	return runview.Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
+func Summary(u model.Upgrade, now map[string]model.Member) view.Past {
+	from, to := service.Labels(&u)
+	return view.Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
 		Outcome: pastOutcome(u), Undone: wasUndone(&u), AskedBy: askedBy(&u), StartedBy: u.StartedBy, OrderedBy: orderers(&u),
@@ -250,14 +249,14 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	name := func(id string) string { return cmp.Or(now[id].Name, id) }
 	p := PastUpgrade{Past: Summary(u, now), Runs: u.Runs, Transcript: append([]string{}, u.Transcript...), Members: []PastMember{},
 		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
-	steps := map[string]map[string][]runview.StepTime{"": stepsOf(&u)} // by service
+	steps := map[string]map[string][]view.StepTime{"": stepsOf(&u)} // by service
 	for _, b := range u.Archive.Services {
-		steps[b.Name] = stepsOf(pass.PassOf(&u, b.Name))
+		steps[b.Name] = stepsOf(service.PassOf(&u, b.Name))
 	}
 	for _, m := range u.Members {
 		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Host: m.Host, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
 			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled),
-			Steps: append([]runview.StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
+			Steps: append([]view.StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
 	passOf := func(m PastMember) int {
 		return slices.IndexFunc(u.Members, func(row model.Progress) bool { return row.Service == m.Service })
@@ -268,8 +267,8 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	return p
 }
 
-func optionsOf(o model.Options, members map[string]model.Member) runview.PastOptions {
-	out := runview.PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
+func optionsOf(o model.Options, members map[string]model.Member) view.PastOptions {
+	out := view.PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
 	if o.Soak > 0 {
 		out.Soak = rollout.Span(o.Soak)
 	}

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/testrecords"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/hosts"
+	"github.com/theseusd/theseus/store/testrecords"
+	patchjob "github.com/theseusd/theseus/upgrader/patch"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // patches plays runs of hosts on the records of two members, n1 and n2, which both run the service db.
@@ -66,14 +66,14 @@ func (p patches) complete(id string) {
 
 func (p patches) past(id string) report.PastUpgrade {
 	p.t.Helper()
-	item, err := report.ReadHistoryItem(p.Records, (&hosts.Service{Records: p.Records}).Calls, id)
+	item, err := report.ReadHistoryItem(p.Records, (&patchjob.Service{Records: p.Records}).Calls, id)
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	return item
 }
 
-func wantText(t *testing.T, s runview.Summary, words ...string) {
+func wantText(t *testing.T, s view.Summary, words ...string) {
 	t.Helper()
 	for _, want := range words {
 		if !strings.Contains(s.Text(), want) {

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -51,8 +51,8 @@ func TestWaiting_DescribesPatchSteps(t *testing.T) {
 		raw, err := json.Marshal(struct {
 			Status  model.Profile
 			History PastUpgrade
-			Actions []runview.Action
-		}{Profile(p), detailOf(*u, nil), []runview.Action{StartAction(u, false), UnstageAction(u)}})
+			Actions []view.Action
+		}{Profile(p), detailOf(*u, nil), []view.Action{StartAction(u, false), UnstageAction(u)}})
 		if text := string(raw); err != nil || !strings.Contains(text, want) || wrong.MatchString(text) {
 			t.Errorf("want %q, and not %q (%v): %s", want, wrong.FindString(text), err, text)
 		}

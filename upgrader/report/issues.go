@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/schedule"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Issues returns the obstacles to a start and the cluster's current problems, sorted.
@@ -25,7 +25,7 @@ func startIssues(p ledger.Picture) []string {
 	if p.Upgrade == nil {
 		return []string{}
 	}
-	all := append([]string{}, schedule.ScheduleIssues(p.Upgrade)...)
+	all := append([]string{}, rollout.ScheduleIssues(p.Upgrade)...)
 	why := p.Cluster.FailedBefore(p.Upgrade.Archive)
 	reported := slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // true if memberFailures already reports this failure
 	if why != "" && !reported && p.Upgrade.Phase != model.PhaseFinished {

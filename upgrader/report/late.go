@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -28,7 +28,7 @@ func Lags(up *model.Upgrade, m model.Member) bool {
 
 // Behind names the members that lag behind an upgrade.
 func Behind(p ledger.Picture, up *model.Upgrade) string {
-	up = pass.ShownPass(up)
+	up = service.ShownPass(up)
 	return strings.Join(behind(p, func(m model.Member) bool { return Lags(up, m) }), ", ")
 }
 
@@ -44,7 +44,7 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 
 // catchUpChoices returns the ways to upgrade the members that a finished upgrade missed.
 func catchUpChoices(p ledger.Picture) (choices []choice) {
-	up := pass.ShownPass(p.Upgrade)
+	up := service.ShownPass(p.Upgrade)
 	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
 	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
 	if len(out) > 0 {

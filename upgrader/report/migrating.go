@@ -6,17 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // migrationWait fills in w for an upgrade that waits for a migration.
-func migrationWait(p ledger.Picture, w *runview.WaitingFor) {
+func migrationWait(p ledger.Picture, w *view.WaitingFor) {
 	up := p.Upgrade
 	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{chooseBack}
 	if up.Completed {
@@ -39,28 +39,28 @@ func migrationWait(p ledger.Picture, w *runview.WaitingFor) {
 	}
 	switch j := p.Job; {
 	case j.OfService() != nil && j.State == model.JobFailed:
-		w.For = runview.Operator
+		w.For = view.Operator
 		w.Since = j.Ended
 		w.Options = choices(chooseLog(j.ID), offer("theseus jobs run "+j.Action, "run it again"))
 	case j.OfService() != nil:
 		attemptWait(p, w, back)
 	case j != nil && j.State == model.JobFailed:
-		w.For = runview.Operator
+		w.For = view.Operator
 		w.Since = j.Ended
 		w.Options = choices(chooseLog(j.ID), chooseRetry(j))
 	case rollout.Stalled(j):
 		w.Subject += "; other writes are accepted again"
-		w.For = runview.Operator
+		w.For = view.Operator
 		w.Since = pausedAt(j, w.Since)
 		w.Options = choices(chooseLog(j.ID), offer("theseus jobs resume "+j.ID, "restarts it from its last checkpoint"))
 	case j != nil && j.Migration.Paused != "":
-		w.For = runview.Operator
+		w.For = view.Operator
 		w.Since = pausedAt(j, w.Since)
 		w.Options = choices(offer("theseus jobs resume "+j.ID, ""))
 	case j != nil && up.Phase == model.PhaseFinished:
 		w.Options = choices(spec.Wait, offer("theseus jobs pause "+j.ID, ""), offer("theseus jobs pace "+j.ID+" --rate N", ""))
 	case j == nil && rollout.GivenUp(up) && len(names) > 0:
-		w.Await(runview.Operator, "the final check found unmigrated data several times: "+w.Subject)
+		w.Await(view.Operator, "the final check found unmigrated data several times: "+w.Subject)
 		w.Options = choices(offer("theseus system upgrade history", ""), offer("theseus jobs run "+names[0], ""))
 	}
 }
@@ -115,9 +115,9 @@ func stallsAt(up *model.Upgrade, j *model.Job) string {
 }
 
 // undoWait describes the wait of a rollback while migrations are undone.
-func undoWait(p ledger.Picture) *runview.WaitingFor {
+func undoWait(p ledger.Picture) *view.WaitingFor {
 	up, j := p.Upgrade, p.Job
-	w := &runview.WaitingFor{Since: up.Since}
+	w := &view.WaitingFor{Since: up.Since}
 	if !rollout.Undoing(j) {
 		j = nil // ignore a forward migration, which the rollback is about to end
 	}
@@ -132,11 +132,11 @@ func undoWait(p ledger.Picture) *runview.WaitingFor {
 	case j == nil:
 		w.Options = []choice{spec.Wait, forward}
 	case j.State == model.JobFailed:
-		w.For = runview.Operator
+		w.For = view.Operator
 		w.Since = j.Ended
 		w.Options = []choice{chooseLog(j.ID), chooseRetry(j), forward}
 	case j.Migration.Paused != "":
-		w.For = runview.Operator
+		w.For = view.Operator
 		w.Since = pausedAt(j, w.Since)
 		w.Options = []choice{chooseLog(j.ID), offer("theseus jobs resume "+j.ID, ""), forward}
 	default:
@@ -147,7 +147,7 @@ func undoWait(p ledger.Picture) *runview.WaitingFor {
 		w.Timeout = true
 	}
 	if up.Paused != nil {
-		w.Await(runview.Operator, "paused by "+up.Paused.By+"; then for "+w.Whom("the operator"))
+		w.Await(view.Operator, "paused by "+up.Paused.By+"; then for "+w.Whom("the operator"))
 		w.Since = up.Paused.Since
 		w.Options = []choice{chooseResume, forward}
 	}

@@ -3,12 +3,11 @@ package report
 import (
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/member/migrated"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/policy"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -19,12 +18,12 @@ func missingMigrations(p ledger.Picture) []model.Finding {
 	p = p.Daemon()
 	newest := newestVersion(p)
 	var all []model.Finding
-	for _, m := range migrated.UnfinishedMigrations(p.Migrations, newest) {
+	for _, m := range release.UnfinishedMigrations(p.Migrations, newest) {
 		if !willRun(p, m.Name) {
 			all = append(all, model.Finding{Name: model.FindingMigrations, What: missingText(m), Remedy: missingRemedy(p, m)})
 		}
 	}
-	for _, m := range migrated.MigrationsAhead(p.Migrations, newest) {
+	for _, m := range release.MigrationsAhead(p.Migrations, newest) {
 		if m.Undo && !willRun(p, m.Name) {
 			all = append(all, model.Finding{Name: model.FindingMigrations,
 				What:   aheadText(m) + ", which " + newest + " may be unable to read",
@@ -65,7 +64,7 @@ func MigrationsUnderWay(p ledger.Picture) (all []model.Finding) {
 // MigrationNotes describes the converted data that an upgrade has left behind, and that the running version must be
 // able to read.
 func MigrationNotes(p ledger.Picture) (notes []string) {
-	for _, m := range migrated.MigrationsAhead(p.Migrations, newestVersion(p)) {
+	for _, m := range release.MigrationsAhead(p.Migrations, newestVersion(p)) {
 		if !m.Undo {
 			notes = append(notes, aheadText(m)+"; an upgrade to that version converts the rest")
 		}
@@ -81,7 +80,7 @@ func aheadText(m model.RecordedMigration) string {
 func newestVersion(p ledger.Picture) string {
 	newest := p.Cluster.Version
 	for _, m := range p.Members {
-		if policy.Older(newest, m.Version) {
+		if release.Older(newest, m.Version) {
 			newest = m.Version
 		}
 	}
@@ -96,7 +95,7 @@ func UnmetMigrations(p ledger.Picture) []model.Finding {
 		return nil
 	}
 	var all []model.Finding
-	for _, m := range migrated.UnmetMigrations(p.Migrations, p.Upgrade.Archive) {
+	for _, m := range release.UnmetMigrations(p.Migrations, p.Upgrade.Archive) {
 		if isPending(p.Release, m.Name) && p.Upgrade.Phase == model.PhaseStaged {
 			continue // the previous upgrade still runs it, and has a finding of its own
 		}
@@ -158,7 +157,7 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 		return "`" + StartCommand(p.Cluster, up.Archive) + "` runs it"
 	}
 	remedy := "upgrade with the package of " + m.Version
-	if policy.Older(m.Version, versionAfter(p)) {
+	if release.Older(m.Version, versionAfter(p)) {
 		remedy = "stage the package of " + m.Version + ", which installs nothing, and use " + run
 	}
 	switch staged := p.Upgrade; {
@@ -196,9 +195,9 @@ func MissedMigrationsRemedy(up *model.Upgrade) string {
 }
 
 // missedMigrationsWait describes the wait of such a package.
-func missedMigrationsWait(p ledger.Picture) *runview.WaitingFor {
+func missedMigrationsWait(p ledger.Picture) *view.WaitingFor {
 	up := p.Upgrade
-	w := &runview.WaitingFor{For: runview.Operator, Subject: MissedMigrationsText(up), Since: up.Since}
+	w := &view.WaitingFor{For: view.Operator, Subject: MissedMigrationsText(up), Since: up.Since}
 	left := rollout.Unfinished(up, model.MigrationPhases()...)
 	switch {
 	case p.Job != nil:

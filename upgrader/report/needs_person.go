@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // BlockedThreshold is how long a run must be blocked before operators are told. Most obstacles pass sooner.
@@ -86,8 +86,8 @@ func blockedWithoutLimit(p ledger.Picture) bool {
 
 // leftData reports whether a rollback has left a migration unfinished, or a host without its old version.
 func leftData(p ledger.Picture) bool {
-	return slices.ContainsFunc(causesOf(p), func(c runview.Cause) bool {
-		return c.Kind == runview.CauseUnfinished || c.Kind == runview.CauseStranded
+	return slices.ContainsFunc(causesOf(p), func(c view.Cause) bool {
+		return c.Kind == view.CauseUnfinished || c.Kind == view.CauseStranded
 	})
 }
 
@@ -107,5 +107,5 @@ func leftServiceDown(p ledger.Picture) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(healthOf(p, nil), runview.Health.IsDown)
+	return slices.ContainsFunc(healthOf(p, nil), view.Health.IsDown)
 }

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -54,7 +54,7 @@ func TestNeedsPerson_OneAnswer(t *testing.T) {
 		p := rolledBack()
 		c.arrange(&p)
 		shown, figures := View(p), FiguresOf(p)
-		answers := [...]bool{shown.NeedsOperator, runview.Summarize(shown).NeedsYou, figures.Upgrade.Stuck, figures.Runs[0].Stuck}
+		answers := [...]bool{shown.NeedsOperator, view.Summarize(shown).NeedsYou, figures.Upgrade.Stuck, figures.Runs[0].Stuck}
 		if answers != [...]bool{c.want, c.want, c.want, c.want} {
 			t.Errorf("%s: the param, the screen and the metrics say %v, want %t", name, answers, c.want)
 		}

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -114,7 +114,7 @@ func askedBy(up *model.Upgrade) string { return cmp.Or(up.Rollback, up.Asked) }
 
 // rollbackText says that an upgrade is being rolled back, and by whom.
 func rollbackText(up *model.Upgrade) string {
-	text := "rolling back to " + pass.Origin(up)
+	text := "rolling back to " + service.Origin(up)
 	if by := askedBy(up); by != "" {
 		text += ", asked by " + by
 	}

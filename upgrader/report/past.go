@@ -1,11 +1,11 @@
 package report
 
 import (
-	"github.com/theseusd/theseus/internal/estate/received"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // This file describes a try that has ended by its own record, so that the description stays true.
@@ -13,13 +13,13 @@ import (
 // PastProfile renders a run of the history in the form of the tracking profile.
 func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
 	r := PastView(p, up)
-	r.Actions = []runview.Action{}
+	r.Actions = []view.Action{}
 	return r.Profile()
 }
 
 // PastView is like View for a run of the history. Of the present it takes only the members' names, what calls a person, and
 // the undos among p.Past.
-func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
+func PastView(p ledger.Picture, up model.Upgrade) view.Run {
 	then := ledger.Picture{Former: namesOnly(p.Shown()), LeftOut: p.LeftOut}
 	then.Members = then.Former
 	ended := up
@@ -40,7 +40,7 @@ func PastView(p ledger.Picture, up model.Upgrade) runview.Run {
 		r.Causes = haltCauses(up.Outage)
 	}
 	for i, n := range r.Nodes {
-		row := *pass.ShownPass(&ended).Member(n.ID)
+		row := *service.ShownPass(&ended).Member(n.ID)
 		r.Nodes[i].Version = finalVersion(up, row, model.Member{})
 		r.Nodes[i].DebVersion = finalDebVersion(up, row)
 		r.Nodes[i].Overdue = false
@@ -58,7 +58,7 @@ func namesOnly(members map[string]model.Member) map[string]model.Member {
 
 // takenBack returns the mark of a patch that an undo among p.Past has taken back, or nil.
 func takenBack(p ledger.Picture, run *model.Upgrade) *model.TakenBack {
-	mark := received.TakenBackMark(run, p.Past)
+	mark := patch.TakenBackMark(run, p.Past)
 	if mark == nil {
 		return nil
 	}

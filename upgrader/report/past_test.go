@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 func TestPastView_SaysWhatHappened(t *testing.T) {
@@ -43,7 +43,7 @@ func TestPastView_SaysWhatHappened(t *testing.T) {
 		up := *p.Upgrade
 		p.Upgrade = nil
 		c.arrange(&up)
-		text := runview.Summarize(PastView(p, up)).Text()
+		text := view.Summarize(PastView(p, up)).Text()
 		if !strings.Contains(text, c.says) || strings.Contains(text, c.lacks) {
 			t.Errorf("%s: want %q, and not %q, in:\n%s", name, c.says, c.lacks, text)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // States of one migration, or of all migrations of an upgrade.
@@ -283,7 +282,7 @@ func rolledBackText(up *model.Upgrade) string {
 // migrationHasBegun reports whether the last try of a run may have changed data. The stages of an outage are lines about
 // migrations too, although it may end before its first one.
 func migrationHasBegun(up *model.Upgrade) bool {
-	mentioned := len(lastRun(up, transcript.KindMigration)) > 0
+	mentioned := len(lastRun(up, KindMigration)) > 0
 	o := up.Outage
 	if o == nil || o.Stage == model.OutageUpgraded || len(up.Archive.MigrationsOf(model.Expand)) > 0 {
 		return mentioned

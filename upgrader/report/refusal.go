@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -17,7 +17,7 @@ import (
 // RefuseUncompleted returns the error for staging a package while the previous upgrade is not completed. It
 // gives the reason and the remedy.
 func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
-	if up = pass.ShownPass(up); up.Rollback != "" {
+	if up = service.ShownPass(up); up.Rollback != "" {
 		return RefuseRollingBack(up)
 	}
 	if rollout.Unsettled(up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {

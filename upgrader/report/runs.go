@@ -5,16 +5,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/runoption"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/option"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // Runs returns the runs on record and those in the history, newest first. A repeated run is listed once.
@@ -42,7 +41,7 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 		Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
 	unfinished := map[string]bool{} // a host has one row for each service
 	for _, row := range up.Members {
-		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row) || dispatch.LeftBehind(row)
+		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row) || spec.LeftBehind(row)
 	}
 	for id, left := range unfinished {
 		r.Hosts = append(r.Hosts, cmp.Or(members[id].Name, id))
@@ -58,12 +57,12 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 // wasUndone reports whether a run has failed, and each failed turn was taken back.
 func wasUndone(up *model.Upgrade) bool {
 	broken := func(row model.Progress) bool { return row.Step == model.StepFailed && !kind.Of(up).Recovered(row) }
-	return up.Phase == model.PhaseFailed && dispatch.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, broken)
+	return up.Phase == model.PhaseFailed && spec.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, broken)
 }
 
 func selectionOf(o model.Options) map[string]string {
 	all := map[string]string{}
-	for _, name := range runoption.Selection() {
+	for _, name := range option.Selection() {
 		if o.More[name] != "" {
 			all[name] = o.More[name]
 		}
@@ -73,7 +72,7 @@ func selectionOf(o model.Options) map[string]string {
 
 func recordedRun(p ledger.Picture) model.Run {
 	up := p.Upgrade
-	w := cmp.Or(Waiting(p), &runview.WaitingFor{})
+	w := cmp.Or(Waiting(p), &view.WaitingFor{})
 	r := runOf(up, p.Shown())
 	r.Status = up.Status()
 	r.Open = !up.Completed
@@ -87,7 +86,7 @@ func recordedRun(p ledger.Picture) model.Run {
 	return r
 }
 
-func runState(p ledger.Picture, w *runview.WaitingFor) model.RunState {
+func runState(p ledger.Picture, w *view.WaitingFor) model.RunState {
 	up := p.Upgrade
 	switch outcome := outcomeOf(up); {
 	case outcome != "":
@@ -100,11 +99,11 @@ func runState(p ledger.Picture, w *runview.WaitingFor) model.RunState {
 		return model.RunStopping
 	case up.Paused != nil:
 		return model.RunPaused
-	case p.Held(up, time.Now()), dispatch.AwaitsApproval(up):
+	case p.Held(up, time.Now()), spec.AwaitsApproval(up):
 		return model.RunWaiting
-	case dispatch.Baking(up):
+	case spec.Baking(up):
 		return model.RunBaking
-	case up.Phase == model.PhaseRolling && up.Turn == nil && !schedule.InWindow(up.Options, time.Now()):
+	case up.Phase == model.PhaseRolling && up.Turn == nil && !rollout.InWindow(up.Options, time.Now()):
 		return model.RunWaiting
 	case w.Why != "":
 		return model.RunBlocked
@@ -118,15 +117,15 @@ func detail(p ledger.Picture, r model.Run, final string) string {
 	if up.Archive.Hosts == nil {
 		return legacy.CauseIn(up, final)
 	}
-	shown := runview.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
+	shown := view.Run{Status: r.Status, Outcome: r.Outcome, AskedBy: askedBy(up), FinalState: final, Hosts: up.Archive.Hosts,
 		Past: !r.Open, StartedBy: up.StartedBy, Failures: resultOf(up).Failures}
 	for _, row := range up.Members {
 		name := cmp.Or(p.Shown()[row.ID].Name, row.ID)
-		shown.Nodes = append(shown.Nodes, runview.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
+		shown.Nodes = append(shown.Nodes, view.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
 			Earlier: earlierUpdates(up, row.ID), Withdrawn: row.Withdrawn})
 	}
 	addHosts(&shown, p)
-	return runview.Summarize(shown).Line()
+	return view.Summarize(shown).Line()
 }
 
 func pastRun(p ledger.Picture, up model.Upgrade) model.Run {

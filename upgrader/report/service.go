@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/outage"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -24,8 +24,8 @@ func RollbackPossible(p ledger.Picture) bool {
 }
 
 // PointOf returns the point of no return of an upgrade, or nil if it has none.
-func PointOf(up *model.Upgrade) *runview.PointOfNoReturn {
-	point := &runview.PointOfNoReturn{Next: rollout.BeforePoint(up)}
+func PointOf(up *model.Upgrade) *view.PointOfNoReturn {
+	point := &view.PointOfNoReturn{Next: rollout.BeforePoint(up)}
 	for _, b := range up.Archive.Services {
 		if text := rollout.PointText(up, b.Name); text != "" {
 			point.When = append(point.When, text)
@@ -41,10 +41,10 @@ func PointOf(up *model.Upgrade) *runview.PointOfNoReturn {
 }
 
 // passesOf returns the passes of an upgrade (one per service), and marks the current pass, if any.
-func passesOf(up *model.Upgrade, current string) (all []runview.Pass) {
+func passesOf(up *model.Upgrade, current string) (all []view.Pass) {
 	for _, b := range up.Archive.Services {
-		part := pass.PassOf(up, b.Name)
-		one := runview.Pass{Service: b.Name, From: pass.LowestVersion(part.Members), To: b.Version, Rollback: pass.RollbackRule(up, b.Name),
+		part := service.PassOf(up, b.Name)
+		one := view.Pass{Service: b.Name, From: service.LowestVersion(part.Members), To: b.Version, Rollback: service.RollbackRule(up, b.Name),
 			Current: b.Name == current, Hosts: len(part.Members)}
 		for _, row := range part.Members {
 			if rollout.Finished(row) {
@@ -57,10 +57,10 @@ func passesOf(up *model.Upgrade, current string) (all []runview.Pass) {
 }
 
 // addPasses adds the details of an upgrade of services to its view.
-func addPasses(r *runview.Run, members map[string]model.Member, up *model.Upgrade) {
+func addPasses(r *view.Run, members map[string]model.Member, up *model.Upgrade) {
 	r.Service = up.Archive.Service
-	r.Passes = passesOf(up, pass.ShownPass(up).Pass)
-	r.FromLabel, r.ToLabel = pass.Labels(up)
+	r.Passes = passesOf(up, service.ShownPass(up).Pass)
+	r.FromLabel, r.ToLabel = service.Labels(up)
 	r.Point = PointOf(up)
 	r.UnstageWarning = unstageWarning(up)
 	r.ServiceBackups = up.ServiceBackups
@@ -104,9 +104,9 @@ var (
 )
 
 // pointWait describes an upgrade's wait before its point of no return.
-func pointWait(p ledger.Picture) *runview.WaitingFor {
-	up := pass.ShownPass(p.Upgrade)
-	w := &runview.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
+func pointWait(p ledger.Picture) *view.WaitingFor {
+	up := service.ShownPass(p.Upgrade)
+	w := &view.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
 		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {
 		w.Subject = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s",

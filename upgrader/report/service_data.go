@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -61,7 +61,7 @@ func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
 	for _, up := range p.Runs() {
 		forward := up.Status() == "working" || up.Status() == "finished"
 		pending := !rollout.IsMigrated(up, o.Name) && !rollout.IsDeferred(up, o.Name)
-		if forward && pending && dataplan.ContinuesOwed(up.Archive, o) && !jobFailed(p, o.Name) {
+		if forward && pending && service.ContinuesOwed(up.Archive, o) && !jobFailed(p, o.Name) {
 			return ""
 		}
 	}
@@ -78,8 +78,8 @@ func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
 	switch {
 	case !adopted:
 		return ""
-	case len(dataplan.Lagging(job, o.Cluster, p.Members)) > 0:
-		return "it stays so until you upgrade " + dataplan.DataPlace(o.Service, o.Cluster) + " with a package that has this migration"
+	case len(service.Lagging(job, o.Cluster, p.Members)) > 0:
+		return "it stays so until you upgrade " + service.DataPlace(o.Service, o.Cluster) + " with a package that has this migration"
 	}
 	return "run it with `theseus jobs run " + o.Name + "`"
 }
@@ -89,14 +89,14 @@ func silentAttemptText(a model.Attempt) string {
 }
 
 // attemptWait completes the wait for the job of a service's migration, which has not failed.
-func attemptWait(p ledger.Picture, w *runview.WaitingFor, back []choice) {
+func attemptWait(p ledger.Picture, w *view.WaitingFor, back []choice) {
 	j := p.Job
 	w.Options = append([]choice{spec.Wait, chooseLog(j.ID + " --follow")}, back...)
 	a := p.ServiceData.Barring(*j.OfService())
 	switch {
 	case a == nil:
 	case a.Silent != "":
-		w.Await(runview.Operator, silentAttemptText(*a))
+		w.Await(view.Operator, silentAttemptText(*a))
 		w.Since, w.Why = j.Migration.Told, silentAttemptText(*a)
 		w.Options = append([]choice{
 			spec.Advise("bring " + a.Host + " back: the upgrade then continues, unless a restart has ended the migration"),

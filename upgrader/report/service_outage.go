@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -43,9 +43,9 @@ func outageText(p ledger.Picture) string {
 }
 
 // outageWait describes the wait of an upgrade whose outage is active.
-func outageWait(p ledger.Picture) *runview.WaitingFor {
+func outageWait(p ledger.Picture) *view.WaitingFor {
 	up, o := p.Upgrade, p.Upgrade.Outage
-	w := &runview.WaitingFor{Subject: outageText(p), Since: o.Since, Options: []choice{spec.Wait}}
+	w := &view.WaitingFor{Subject: outageText(p), Since: o.Since, Options: []choice{spec.Wait}}
 	var back []choice
 	if !o.Stage.Back() && !rollout.Resting(up) && RollbackPossible(p) && outage.Irreversible(up, p.Members) == "" {
 		back = []choice{chooseUndo(p)}

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/outage"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -26,13 +26,13 @@ func SoaksUntil(up *model.Upgrade) string {
 }
 
 // soakWait describes the wait of a soaking upgrade.
-func soakWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
+func soakWait(p ledger.Picture) *view.WaitingFor {
+	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	back, then := "until then it can be rolled back to "+service.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
 	if why := cmp.Or(BoundText(p), outage.Irreversible(p.Upgrade, p.Members)); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}
-	return &runview.WaitingFor{
+	return &view.WaitingFor{
 		Subject: fmt.Sprintf("the end of the soak of %s: %s", rollout.Span(up.Options.Soak), back),
 		Since:   up.Since, Until: SoaksUntil(up), Then: then,
 		Options: []choice{spec.Wait, choose.Complete, choose.Rollback},
@@ -41,7 +41,7 @@ func soakWait(p ledger.Picture) *runview.WaitingFor {
 
 // CompletesNext reports whether the leader is about to complete an upgrade because nothing blocks it.
 func CompletesNext(p ledger.Picture, up *model.Upgrade) bool {
-	up = pass.ShownPass(up)
+	up = service.ShownPass(up)
 	return up.Phase == model.PhaseFinished && !up.Completed && !rollout.Soaking(up) && up.Turn == nil && up.Paused == nil && up.Rollback == "" &&
 		!up.Options.Hold && up.Options.Mode != model.ModeBackground && Behind(p, up) == "" && len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0
 }

@@ -5,17 +5,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/schedule"
+	"github.com/theseusd/theseus/upgrader/report/view"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // addStartHolds adds the blackouts and the alerts that would refuse the start which w offers. The offered command
 // then has the flags that it needs.
-func addStartHolds(p ledger.Picture, w *runview.WaitingFor) {
+func addStartHolds(p ledger.Picture, w *view.WaitingFor) {
 	up := p.Upgrade
 	start := kind.Command(up, "start")
 	i := slices.IndexFunc(w.Options, func(c choice) bool { return strings.HasPrefix(c.Command, start) })
@@ -41,9 +41,9 @@ func addStartHolds(p ledger.Picture, w *runview.WaitingFor) {
 }
 
 // addScheduleHolds adds the blackouts that will hold the first turn of a scheduled start. Alerts may end before it.
-func addScheduleHolds(p ledger.Picture, w *runview.WaitingFor) {
+func addScheduleHolds(p ledger.Picture, w *view.WaitingFor) {
 	s := p.Upgrade.Schedule
-	_, at, err := schedule.HourOf(s, time.Now())
+	_, at, err := rollout.HourOf(s, time.Now())
 	if err != nil {
 		return // the leader reports a schedule that it cannot read
 	}
@@ -54,7 +54,7 @@ func addScheduleHolds(p ledger.Picture, w *runview.WaitingFor) {
 	}
 }
 
-func holdsText(p ledger.Picture, holds []hold.RunHold) string {
+func holdsText(p ledger.Picture, holds []lease.RunHold) string {
 	var all []string
 	for _, h := range holds {
 		all = append(all, holdText(p, h))

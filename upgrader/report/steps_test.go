@@ -8,9 +8,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/theseusd/theseus/internal/runview"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -26,7 +26,7 @@ func TestStepsOf_LastRunOnly(t *testing.T) {
 		"2026-11-21T18:40:03Z n2: passed: the new binary starts",
 		"2026-11-21T18:40:04Z n1: probation: runs 1.1.0",
 	}
-	want := map[string][]runview.StepTime{"n1": {
+	want := map[string][]view.StepTime{"n1": {
 		{Step: "claimed", Began: "2026-11-21T18:40:02Z", Ended: "2026-11-21T18:40:02.5Z", Took: "500ms"},
 		{Step: "leaving", Began: "2026-11-21T18:40:02.5Z", Ended: "2026-11-21T18:40:04Z", Took: "1.5s"},
 		{Step: "probation", Began: "2026-11-21T18:40:04Z"},
@@ -40,7 +40,7 @@ func TestHandOversOf_LastRunOnly(t *testing.T) {
 	up := sample.Rollout()
 	up.Started = "2026-11-21T18:40:00Z"
 	up.Transcript = []string{"2026-11-21T18:30:00Z n3: handed leadership to n2 in 20ms", "2026-11-21T18:40:05Z n3: handed leadership to n1 in 15ms"}
-	want := []runview.HandOver{{From: "n3", To: "n1", At: "2026-11-21T18:40:05Z", Took: "15ms"}}
+	want := []view.HandOver{{From: "n3", To: "n1", At: "2026-11-21T18:40:05Z", Took: "15ms"}}
 	if diff := cmp.Diff(want, handOversOf(up)); diff != "" {
 		t.Error(diff)
 	}

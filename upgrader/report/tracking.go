@@ -4,17 +4,16 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/patch"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // Profile renders the upgrade record as the tracking profile: the profile from which users and Digital
@@ -22,7 +21,7 @@ import (
 func Profile(p ledger.Picture) model.Profile { return View(p).Profile() }
 
 // View returns the params of the tracking profile. Package status adds those that need more than the records.
-func View(p ledger.Picture) runview.Run {
+func View(p ledger.Picture) view.Run {
 	r := recordedView(p)
 	r.Issues = Issues(p)
 	r.NeedsOperator = NeedsPerson(p)
@@ -33,9 +32,9 @@ func View(p ledger.Picture) runview.Run {
 }
 
 // recordedView returns those params that a run of the history has too.
-func recordedView(p ledger.Picture) runview.Run {
+func recordedView(p ledger.Picture) view.Run {
 	up := p.Upgrade
-	r := runview.Run{
+	r := view.Run{
 		ID:         up.ID,
 		Kind:       kind.Of(up).ID,
 		Service:    staging.Product,
@@ -67,7 +66,7 @@ func recordedView(p ledger.Picture) runview.Run {
 }
 
 // addCourse adds the upgrade's present state, and what it waits for.
-func addCourse(r *runview.Run, p ledger.Picture) {
+func addCourse(r *view.Run, p ledger.Picture) {
 	up := p.Upgrade
 	if r.Ended() {
 		r.FinalState = finalNow(up, p.Shown())
@@ -76,7 +75,7 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 	case model.PhaseRolling:
 		r.WorkingNode, r.WorkingState = working(p, "")
 	case model.PhaseReverting:
-		r.WorkingNode, r.WorkingState = working(p, rollbackText(pass.ShownPass(up)))
+		r.WorkingNode, r.WorkingState = working(p, rollbackText(service.ShownPass(up)))
 		_, r.RollbackStep = working(p, "")
 	}
 	r.RollbackWarning = rollbackWarning(up)
@@ -85,7 +84,7 @@ func addCourse(r *runview.Run, p ledger.Picture) {
 }
 
 // addResult adds what the upgrade has done.
-func addResult(r *runview.Run, p ledger.Picture) {
+func addResult(r *view.Run, p ledger.Picture) {
 	up := p.Upgrade
 	if up.Runs > 0 {
 		r.Started = up.Started
@@ -97,7 +96,7 @@ func addResult(r *runview.Run, p ledger.Picture) {
 	if migrationHasBegun(up) {
 		r.DataAfterRollback = dataAfterRollback(up)
 	}
-	r.BriefLines = transcript.BriefLines(up)
+	r.BriefLines = BriefLines(up)
 	r.Failures = resultOf(up).Failures
 	r.Closed = resultOf(up).Closed
 	r.Failure = failureBeforeRollback(up)
@@ -105,7 +104,7 @@ func addResult(r *runview.Run, p ledger.Picture) {
 }
 
 // addRequests adds what operators have requested.
-func addRequests(r *runview.Run, p ledger.Picture) {
+func addRequests(r *view.Run, p ledger.Picture) {
 	up := p.Upgrade
 	r.AskedBy = askedBy(up)
 	r.Paused = up.Paused
@@ -122,17 +121,17 @@ func addRequests(r *runview.Run, p ledger.Picture) {
 		r.StagingAwaits = stagingAwaits(p)
 	}
 	if s := up.Schedule; s != nil {
-		r.Scheduled = &runview.Scheduled{At: s.At, By: s.By, Options: optionsOf(s.Options, p.Members)}
+		r.Scheduled = &view.Scheduled{At: s.At, By: s.By, Options: optionsOf(s.Options, p.Members)}
 	}
 }
 
 // addHosts adds the details of a patch, an undo or a reboot.
-func addHosts(r *runview.Run, p ledger.Picture) {
+func addHosts(r *view.Run, p ledger.Picture) {
 	up := p.Upgrade
 	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
 		r.Superseded = up.Bake.Superseded
 	}
-	r.Withheld = hostrun.EntriesAmong(up, p.LeftOut.Withheld)
+	r.Withheld = patch.EntriesAmong(up, p.LeftOut.Withheld)
 	omitted := slices.Clone(up.Options.Exclude)
 	if r.Hosts.Scheduled != nil {
 		omitted = append(omitted, r.Hosts.Scheduled.LeftOut...)
@@ -158,16 +157,16 @@ func rollbackOf(up *model.Upgrade) string {
 	return up.Back
 }
 
-func proofOf(p ledger.Picture) *runview.Proof {
+func proofOf(p ledger.Picture) *view.Proof {
 	made := p.Upgrade.Proof
-	return &runview.Proof{Node: p.Members[made.Member].Name, At: made.At, WayBack: len(made.Findings) == 0,
+	return &view.Proof{Node: p.Members[made.Member].Name, At: made.At, WayBack: len(made.Findings) == 0,
 		Findings: append([]string{}, made.Findings...)}
 }
 
 // stepsOf returns each member's steps in the last run of an upgrade, by name.
-func stepsOf(up *model.Upgrade) map[string][]runview.StepTime {
-	all := map[string][]runview.StepTime{}
-	for _, l := range lastRun(up, transcript.KindStep) {
+func stepsOf(up *model.Upgrade) map[string][]view.StepTime {
+	all := map[string][]view.StepTime{}
+	for _, l := range lastRun(up, KindStep) {
 		if row := slices.IndexFunc(up.Members, func(p model.Progress) bool { return p.Service == l.Service }); row < 0 && l.Service != "" {
 			continue // the step belongs to another service's pass
 		}
@@ -175,45 +174,45 @@ func stepsOf(up *model.Upgrade) map[string][]runview.StepTime {
 		if n := len(steps); n > 0 {
 			steps[n-1].Ended, steps[n-1].Took = l.At, between(steps[n-1].Began, l.At)
 		}
-		all[l.Member] = append(steps, runview.StepTime{Step: string(l.Step), Began: l.At})
+		all[l.Member] = append(steps, view.StepTime{Step: string(l.Step), Began: l.At})
 	}
 	return all
 }
 
 // lastRun returns the last run's transcript lines of one kind.
-func lastRun(up *model.Upgrade, kind transcript.LineKind) []transcript.Line {
-	return slices.DeleteFunc(transcript.ReadTranscript(up, nil), func(l transcript.Line) bool {
+func lastRun(up *model.Upgrade, kind LineKind) []Line {
+	return slices.DeleteFunc(ReadTranscript(up, nil), func(l Line) bool {
 		return l.Kind != kind || timetext.Stored(l.At).Before(timetext.Stored(up.Started))
 	})
 }
 
 // handOversOf returns the leadership transfers of the last run.
-func handOversOf(up *model.Upgrade) (all []runview.HandOver) {
-	for _, l := range lastRun(up, transcript.KindHandOver) {
-		all = append(all, runview.HandOver{From: l.Member, To: l.Leader, At: l.At, Took: l.Took})
+func handOversOf(up *model.Upgrade) (all []view.HandOver) {
+	for _, l := range lastRun(up, KindHandOver) {
+		all = append(all, view.HandOver{From: l.Member, To: l.Leader, At: l.At, Took: l.Took})
 	}
 	return all
 }
 
-func nodes(p ledger.Picture) []runview.Node {
-	up := pass.ShownPass(p.Upgrade)
+func nodes(p ledger.Picture) []view.Node {
+	up := service.ShownPass(p.Upgrade)
 	impacts := impactsOf(up)
 	steps := stepsOf(up)
-	all := []runview.Node{}
+	all := []view.Node{}
 	for _, row := range up.Members {
 		m := p.Shown()[row.ID]
 		unit := kind.UnitOf(up, row, m)
 		row = currentRow(p, row)
-		all = append(all, runview.Node{
+		all = append(all, view.Node{
 			ID: row.ID, Name: m.Name, API: m.API, Service: row.Service, First: slices.Contains(up.Options.First, row.ID),
 			Version: unit.Version, DebVersion: unit.DebVersion, Image: unit.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before,
 			Host: row.Host, KeptBack: p.LeftOut.KeptBack[row.ID], Earlier: earlierUpdates(up, row.ID),
 			Waits: row.Waits, Overdue: overdue(up, row), Withdrawn: row.Withdrawn,
-			Claimed: row.Claimed, Settled: row.Settled, Steps: append([]runview.StepTime{}, steps[m.Name]...), Impact: impacts[row.ID],
+			Claimed: row.Claimed, Settled: row.Settled, Steps: append([]view.StepTime{}, steps[m.Name]...), Impact: impacts[row.ID],
 		})
 	}
-	slices.SortStableFunc(all, func(a, b runview.Node) int { return natural.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all, func(a, b view.Node) int { return natural.Compare(a.Name, b.Name) })
 	return all
 }
 

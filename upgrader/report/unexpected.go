@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/policy"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -23,7 +23,7 @@ func Unexpected(p ledger.Picture, m model.Member) []string {
 			return nil
 		}
 	}
-	if row == nil && !policy.Older(p.Cluster.Version, m.Version) {
+	if row == nil && !release.Older(p.Cluster.Version, m.Version) {
 		return nil
 	}
 	remedy := RemedyUnexpected(p, m)
@@ -49,18 +49,18 @@ func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 		m.Version, _ = p.Origin(m) // use the member's original version, so as not to advise upgrading the others to a rolled-back build
 	}
 	if up := p.Upgrade; up != nil {
-		if !policy.Older(up.Archive.Version, version) {
+		if !release.Older(up.Archive.Version, version) {
 			version = up.Archive.Version
 		}
 		if up.Status() == "working" {
 			return "wait for the end of the upgrade: " + StatusHint
 		}
-		if up.Phase != model.PhaseFinished && !policy.Older(version, m.Version) {
+		if up.Phase != model.PhaseFinished && !release.Older(version, m.Version) {
 			return fmt.Sprintf("`%s` upgrades every member to %s", StartCommand(p.Cluster, up.Archive), version)
 		}
 		first = beforeNext(p, m)
 	}
-	if policy.Older(version, m.Version) {
+	if release.Older(version, m.Version) {
 		version = m.Version
 	}
 	return fmt.Sprintf("%sbring every member to the same build of %s with its package: `%s`", first, version, packageCommand(p, version))

@@ -6,23 +6,21 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/runview"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // This file describes what an upgrade waits for. Every wait must have a description.
 
 // working returns the API address and the state of the member that has the turn. whole precedes the steps of a rollback.
 func working(p ledger.Picture, whole string) (api, state string) {
-	up := pass.ShownPass(p.Upgrade)
+	up := service.ShownPass(p.Upgrade)
 	row := rollout.TurnOf(up)
 	if p.NoLeader != "" {
 		return "", whole + p.NoLeader
@@ -31,11 +29,11 @@ func working(p ledger.Picture, whole string) (api, state string) {
 	switch {
 	case up.Outage.Active():
 		return "", "waits for " + outageText(p)
-	case dispatch.Baking(up) && dispatch.AwaitsApproval(up):
+	case spec.Baking(up) && spec.AwaitsApproval(up):
 		return "", strings.TrimSuffix("the bake has passed, and the other hosts wait for an approval; "+why, "; ")
-	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed >= dispatch.BakeTime(up.Options):
+	case spec.Baking(up) && up.Bake != nil && up.Bake.Passed >= spec.BakeTime(up.Options):
 		return "", strings.TrimSuffix("the bake's time is over, and the first hosts are still watched; "+why, "; ")
-	case dispatch.Baking(up):
+	case spec.Baking(up):
 		return "", strings.TrimSuffix("the first hosts bake; "+why, "; ")
 	case kind.Dispatched(up) && row != nil:
 		return p.Members[row.ID].API, strings.TrimSuffix(turnsText(p)+"; "+Obstacle(p), "; ")
@@ -59,7 +57,7 @@ func working(p ledger.Picture, whole string) (api, state string) {
 
 // Waiting describes an upgrade's current wait and the operator's choices. It returns nil if nothing is left
 // to wait for.
-func Waiting(p ledger.Picture) *runview.WaitingFor {
+func Waiting(p ledger.Picture) *view.WaitingFor {
 	w := waitOf(p)
 	if w != nil {
 		w.Render()
@@ -68,12 +66,12 @@ func Waiting(p ledger.Picture) *runview.WaitingFor {
 }
 
 // waitOf returns the parts of the current wait, or nil.
-func waitOf(p ledger.Picture) *runview.WaitingFor {
+func waitOf(p ledger.Picture) *view.WaitingFor {
 	up, choose := p.Upgrade, kind.ChoicesOf(p.Upgrade)
-	var w *runview.WaitingFor
+	var w *view.WaitingFor
 	switch up.Phase {
 	case model.PhaseStaged:
-		w = &runview.WaitingFor{For: runview.Operator, Since: up.Since,
+		w = &view.WaitingFor{For: view.Operator, Since: up.Since,
 			Options: []choice{offer("theseus system upgrade start", ""), chooseUnstage}}
 		if p.Cluster.FailedBefore(up.Archive) != "" {
 			w.Options[0] = chooseForce
@@ -95,12 +93,12 @@ func waitOf(p ledger.Picture) *runview.WaitingFor {
 		w.Options = outageChoices(p)
 	}
 	if p.NoLeader != "" { // without a leader, no request works and no wait times out
-		return &runview.WaitingFor{Subject: "a leader", Why: p.NoLeader, Options: []choice{
+		return &view.WaitingFor{Subject: "a leader", Why: p.NoLeader, Options: []choice{
 			spec.Advise("start the members that are down: a running upgrade then continues automatically"),
 			offer("theseus system ha peers", "shows which members answer")}}
 	}
 	if up.Schedule != nil {
-		w.Await("", schedule.ScheduleText(up.Schedule, time.Now()))
+		w.Await("", rollout.ScheduleText(up.Schedule, time.Now()))
 		w.Options = []choice{spec.Wait, offer("theseus system upgrade cancel", "the package stays staged"), chooseUnstage}
 		addScheduleHolds(p, w)
 	}
@@ -134,9 +132,9 @@ func waitOf(p ledger.Picture) *runview.WaitingFor {
 }
 
 // runWait describes the wait of a running upgrade.
-func runWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &runview.WaitingFor{Since: waitBegan(up),
+func runWait(p ledger.Picture) *view.WaitingFor {
+	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	w := &view.WaitingFor{Since: waitBegan(up),
 		Options: []choice{spec.Wait, offer(kind.Command(up, "pause"), choosePause.Effect), choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
@@ -158,7 +156,7 @@ func runWait(p ledger.Picture) *runview.WaitingFor {
 		rest = stopRollbackChoices(up)
 	}
 	if up.Paused != nil && row == nil {
-		w.Await(runview.Operator, "paused by "+up.Paused.By)
+		w.Await(view.Operator, "paused by "+up.Paused.By)
 		w.Since = up.Paused.Since
 		w.Options = append([]choice{resume}, rest...)
 		return w
@@ -166,7 +164,7 @@ func runWait(p ledger.Picture) *runview.WaitingFor {
 	if p.Held(p.Upgrade, time.Now()) && up.Bake.Waits() == nil {
 		return heldWait(p, w)
 	}
-	if dispatch.Baking(up) {
+	if spec.Baking(up) {
 		return addFurtherWaits(p, bakeWait(p, w))
 	}
 	if rollout.HeldAtPoint(up) {
@@ -180,7 +178,7 @@ func runWait(p ledger.Picture) *runview.WaitingFor {
 		migrationWait(p, w)
 		return w
 	}
-	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.InWindow(up.Options, time.Now())) {
+	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || rollout.InWindow(up.Options, time.Now())) {
 		if justReleased(p, w.Since) {
 			w.Since = stampOf(time.Now())
 		}
@@ -263,11 +261,11 @@ func settledStep(t *model.Turn) model.Step {
 func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // failedWait describes the wait of a failed upgrade.
-func failedWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &runview.WaitingFor{For: runview.Operator, Since: up.Since, Options: []choice{chooseStart}}
+func failedWait(p ledger.Picture) *view.WaitingFor {
+	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	w := &view.WaitingFor{For: view.Operator, Since: up.Since, Options: []choice{chooseStart}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
-		w.For = runview.Nobody
+		w.For = view.Nobody
 	}
 	first, start := kind.Of(up).Advice(up, p.Members)
 	if !kind.Of(up).HasPackage {
@@ -305,35 +303,35 @@ func RanTarget(p ledger.Picture) bool {
 
 // finishedWait describes the wait of a finished upgrade. It returns nil once the upgrade is completed and has
 // no job.
-func finishedWait(p ledger.Picture) *runview.WaitingFor {
-	up, choose := pass.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+func finishedWait(p ledger.Picture) *view.WaitingFor {
+	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	late := BehindTarget(p)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
 	case up.Completed && up.Job != "":
-		w := &runview.WaitingFor{Since: up.Since, Options: []choice{spec.Wait}}
+		w := &view.WaitingFor{Since: up.Since, Options: []choice{spec.Wait}}
 		migrationWait(p, w)
 		return w
 	case up.Completed:
 		return nil
 	case up.Finalizing():
-		return &runview.WaitingFor{Subject: "the finalize command of " + pass.Unfinalized(p.Upgrade) + ", before completion",
+		return &view.WaitingFor{Subject: "the finalize command of " + service.Unfinalized(p.Upgrade) + ", before completion",
 			Since: up.Since, Confirming: true, Options: []choice{spec.Wait}}
 	case up.Paused != nil && len(data) > 0:
-		return &runview.WaitingFor{For: runview.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, data),
+		return &view.WaitingFor{For: view.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, data),
 			Since: up.Paused.Since, Options: []choice{chooseResume, choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
-		w := &runview.WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
+		w := &view.WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
 		migrationWait(p, w)
 		return w
 	case late == "" && up.Options.Mode == model.ModeBackground:
-		return &runview.WaitingFor{For: runview.Operator, Subject: "the data is migrated, and the upgrade can be completed",
+		return &view.WaitingFor{For: view.Operator, Subject: "the data is migrated, and the upgrade can be completed",
 			Since: up.Since, Options: []choice{choose.Complete, choose.Rollback}}
 	case up.Paused != nil:
-		return &runview.WaitingFor{For: runview.Operator, Subject: "completion is paused by " + up.Paused.By,
+		return &view.WaitingFor{For: view.Operator, Subject: "completion is paused by " + up.Paused.By,
 			Since: up.Paused.Since, Options: []choice{offer(kind.Command(up, "resume"), ""), choose.Complete, choose.Rollback}}
 	case late == "" && up.Options.Hold:
-		return &runview.WaitingFor{For: runview.Operator, Subject: "completion is on hold", Since: up.Since,
+		return &view.WaitingFor{For: view.Operator, Subject: "completion is on hold", Since: up.Since,
 			Options: []choice{choose.Complete, choose.Rollback}}
 	}
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
@@ -341,11 +339,11 @@ func finishedWait(p ledger.Picture) *runview.WaitingFor {
 	}
 	without := offer("theseus system upgrade complete --without NAME", "it cannot be rolled back any more")
 	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
-		return &runview.WaitingFor{Subject: "every instance to be healthy, before completion: " + why, Since: up.Since,
+		return &view.WaitingFor{Subject: "every instance to be healthy, before completion: " + why, Since: up.Since,
 			Confirming: true, Options: []choice{spec.Wait, without, choose.Rollback}}
 	}
 	if CompletesNext(p, up) {
-		return &runview.WaitingFor{Subject: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster,
+		return &view.WaitingFor{Subject: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster,
 			Options: []choice{spec.Wait}}
 	}
 	what := late + " on " + up.Archive.Version
@@ -355,7 +353,7 @@ func finishedWait(p ledger.Picture) *runview.WaitingFor {
 	if rollout.Soaking(up) {
 		what += "; and the end of the soak, at " + SoaksUntil(up)
 	}
-	w := &runview.WaitingFor{Subject: "completion: " + what, Since: up.Since,
+	w := &view.WaitingFor{Subject: "completion: " + what, Since: up.Since,
 		Options: append(catchUpChoices(p), offer("theseus system ha remove NAME", ""))}
 	if len(data) == 0 { // completing without a member is impossible while migrations are pending
 		without.Effect += ", and the member is upgraded as soon as it is up"
@@ -366,15 +364,15 @@ func finishedWait(p ledger.Picture) *runview.WaitingFor {
 }
 
 func rollingWait(p ledger.Picture) string {
-	up := pass.ShownPass(p.Upgrade)
-	row, limit := rollout.TurnOf(up), pass.MaxUnavailable(up, up.Pass)
+	up := service.ShownPass(p.Upgrade)
+	row, limit := rollout.TurnOf(up), service.MaxUnavailable(up, up.Pass)
 	switch {
 	case rollout.Proving(up) != "":
 		return fmt.Sprintf("%s to prove that %s works, and can be rolled back, before the next member restarts", p.Members[rollout.Proving(up)].Name, up.Archive.Version)
-	case row == nil && up.Options.Beside() && up.Phase == model.PhaseRolling && !schedule.InWindow(up.Options, time.Now()):
-		return "its next opening: " + schedule.WindowText(up.Options.Window, time.Now())
+	case row == nil && up.Options.Beside() && up.Phase == model.PhaseRolling && !rollout.InWindow(up.Options, time.Now()):
+		return "its next opening: " + rollout.WindowText(up.Options.Window, time.Now())
 	case row == nil && !up.Options.Beside() && up.Phase == model.PhaseRolling && up.Options.Window != "":
-		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
+		return rollout.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
 	case kind.Dispatched(up) && row == nil:
 		return "a host that its groups can spare"
 	case kind.Dispatched(up) && len(up.MoreTurns) > 0:
@@ -393,7 +391,7 @@ func rollingWait(p ledger.Picture) string {
 
 func pending(p ledger.Picture, is func(model.Progress) bool) string {
 	var names []string
-	for _, row := range pass.ShownPass(p.Upgrade).Members {
+	for _, row := range service.ShownPass(p.Upgrade).Members {
 		if is(row) {
 			names = append(names, p.Members[row.ID].Name)
 		}
@@ -404,7 +402,7 @@ func pending(p ledger.Picture, is func(model.Progress) bool) string {
 // waitBegan returns the start of the current wait, for display.
 func waitBegan(up *model.Upgrade) string {
 	at := timetext.Stored(up.Wait.At)
-	if !at.IsZero() && up.Wait.For == rollout.WaitKey(up, schedule.InWindow(up.Options, time.Now())) {
+	if !at.IsZero() && up.Wait.For == rollout.WaitKey(up, rollout.InWindow(up.Options, time.Now())) {
 		return stampOf(at.Add(-up.Wait.Passed))
 	}
 	if row := rollout.TurnOf(up); row != nil {
@@ -418,7 +416,7 @@ func waitBegan(up *model.Upgrade) string {
 
 // Obstructed returns the recorded obstacle of the current wait, or "".
 func Obstructed(up *model.Upgrade) string {
-	if up.Wait.For != rollout.WaitKey(up, schedule.InWindow(up.Options, time.Now())) {
+	if up.Wait.For != rollout.WaitKey(up, rollout.InWindow(up.Options, time.Now())) {
 		return ""
 	}
 	return up.Wait.Why

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -55,7 +55,7 @@ func (v Situation) moveTo(to model.Phase, final, note string) Action {
 func endRun(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
 	switch succeeded := v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v); {
-	case succeeded && v.any(dispatch.LeftBehind):
+	case succeeded && v.any(spec.LeftBehind):
 		final += "; the other hosts are done"
 	case succeeded:
 		to, final = model.PhaseFinished, v.kind().Finished(v.U, v.Members, append(v.leftOut(), Unadopted(v.U)...))
@@ -96,7 +96,7 @@ func (v Situation) failure() string {
 			if text := v.name(p.ID) + ": " + p.Reason; !slices.Contains(why, text) { // skip duplicates: the canary test may have reported the same reason
 				why = append(why, text)
 			}
-		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0, dispatch.LeftBehind(p):
+		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0, spec.LeftBehind(p):
 			if names := v.sharingFindings(p); names != "" {
 				why = append(why, names+": "+strings.Join(p.Findings, ", "))
 			}
@@ -198,7 +198,7 @@ func skip(v Situation) Action {
 
 // TurnBack begins a rollback of every member that no longer runs its original image.
 func TurnBack(v Situation) Action {
-	c := fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.rowsToRevert(), Note: legacy.RollingBack + pass.Origin(v.whole)}
+	c := fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.rowsToRevert(), Note: legacy.RollingBack + service.Origin(v.whole)}
 	if v.U.Rollback != "" {
 		c.Note += ", asked by " + v.U.Rollback
 	} else {
@@ -229,10 +229,10 @@ func (v Situation) rowsToRevert() []string {
 }
 
 func endRollback(v Situation) Action {
-	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + pass.Origin(v.whole)}
+	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + service.Origin(v.whole)}
 	a.Final += v.undoneSuffix()
 	if !allReverted(v) || v.U.NoReturn != nil {
-		a.Back, a.Final = model.BackFailed, "the rollback to "+pass.Origin(v.whole)+" failed: "+v.failure()
+		a.Back, a.Final = model.BackFailed, "the rollback to "+service.Origin(v.whole)+" failed: "+v.failure()
 	}
 	if a.Note = string(model.PhaseFailed) + ": " + a.Final; v.U.Asked != "" && a.Back == model.BackDone {
 		a.Note = a.Final + ", as " + v.U.Asked + " requested" // a requested rollback is not reported as a failure

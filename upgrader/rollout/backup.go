@@ -2,7 +2,7 @@ package rollout
 
 import (
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/policy"
+	"github.com/theseusd/theseus/model/release"
 )
 
 // needsBackup reports whether this run still needs a backup. A minor or major upgrade does, and so does any that
@@ -15,8 +15,8 @@ func needsBackup(v Situation) bool {
 	if v.U.Options.Backup == model.BackupNone || v.U.BackupRun == v.U.Runs {
 		return false
 	}
-	switch policy.Decide(v.U.From, v.U.Archive.Version, policy.Options{}).Rule {
-	case policy.Unreadable, policy.Downgrade, policy.Equal, policy.Patch:
+	switch release.Decide(v.U.From, v.U.Archive.Version, release.Options{}).Rule {
+	case release.Unreadable, release.Downgrade, release.Equal, release.Patch:
 		return ConvertsData(v.U)
 	}
 	return true

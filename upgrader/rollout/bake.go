@@ -6,25 +6,25 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func baking(v Situation) bool { return dispatch.Baking(v.U) && !v.U.Stop && v.idleHost() == nil }
+func baking(v Situation) bool { return spec.Baking(v.U) && !v.U.Stop && v.idleHost() == nil }
 
 func bakePartDue(v Situation) bool {
 	if !baking(v) || v.U.Bake == nil {
 		return baking(v)
 	}
-	whole, recorded := dispatch.BakeTime(v.U.Options), v.U.Bake.Passed
-	return recorded < whole && (v.Baked >= whole || v.Baked-recorded >= dispatch.BakeStep(v.U.Options))
+	whole, recorded := spec.BakeTime(v.U.Options), v.U.Bake.Passed
+	return recorded < whole && (v.Baked >= whole || v.Baked-recorded >= spec.BakeStep(v.U.Options))
 }
 
 func recordBake(v Situation) Action {
-	whole := dispatch.BakeTime(v.U.Options)
+	whole := spec.BakeTime(v.U.Options)
 	c := fsm.RunBake{ID: v.U.ID, Run: v.U.Runs, Bake: model.Bake{Passed: min(v.Baked, whole)}}
 	if v.U.Bake == nil {
 		c.Note = "the first hosts are done, and bake for " + Span(whole)
@@ -36,12 +36,12 @@ func recordBake(v Situation) Action {
 
 // Baked is like Soaked for the bake of a run's first hosts. It counts only the time in which they are healthy.
 func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
-	if !dispatch.Baking(up) {
+	if !spec.Baking(up) {
 		*c = Clock{}
 		return 0
 	}
 	bake := cmp.Or(up.Bake, &model.Bake{})
-	key := fmt.Sprint(up.RunID(), bake.Crashes, bake.Earlier, dispatch.BakeTime(up.Options))
+	key := fmt.Sprint(up.RunID(), bake.Crashes, bake.Earlier, spec.BakeTime(up.Options))
 	if c.stands {
 		c.since = now
 	}

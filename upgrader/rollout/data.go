@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/policy"
 )
 
 // This file decides when a package's migrations run. Only one runs at a time.
@@ -131,7 +131,7 @@ func (v Situation) job(name string) fsm.JobMigrate {
 // It cannot be started: an operator runs each migration as a job.
 func OnlyMigrates(u *model.Upgrade) bool {
 	own := len(u.Archive.Migrations) > 0 && !u.OfServices()
-	return own && u.Phase == model.PhaseStaged && policy.Older(u.Archive.Version, u.From)
+	return own && u.Phase == model.PhaseStaged && release.Older(u.Archive.Version, u.From)
 }
 
 // ConvertsData reports whether an upgrade has a migration other than a task.

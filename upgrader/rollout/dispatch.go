@@ -7,11 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/timetext"
-	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -47,8 +46,8 @@ func acts(action func(Situation) Action) condition {
 
 // turnFree reports whether the run itself lets a further host begin.
 func (v Situation) turnFree() bool {
-	due := func(row model.Progress) bool { return dispatch.DueForTurn(v.U, row) }
-	return v.Open && !Called(v) && v.idleHost() == nil && dispatch.FreeTurns(v.U) > 0 && !v.holdReached() && v.any(due)
+	due := func(row model.Progress) bool { return spec.DueForTurn(v.U, row) }
+	return v.Open && !Called(v) && v.idleHost() == nil && spec.FreeTurns(v.U) > 0 && !v.holdReached() && v.any(due)
 }
 
 func needsAnswers(v Situation) bool { return v.Answered == nil && v.turnFree() }
@@ -70,7 +69,7 @@ func withdrawUnclaimed(v Situation) Action {
 			why = "a stop or a pause was requested"
 		case v.closedTo(turn.Member) != "":
 			why = v.closedTo(turn.Member)
-		case dispatch.Halted(v.U):
+		case spec.Halted(v.U):
 			why = "another host has failed"
 		case v.Absent[turn.Member] >= absenceLimit:
 			why = "it does not answer"
@@ -144,7 +143,7 @@ func heldTooLong(v Situation) bool {
 // HoldLimit returns how long a run waits while all of its remaining hosts are held up. A scheduled one waits for at most a
 // quarter of its window, because the other hosts need the rest for their next patch.
 func HoldLimit(u *model.Upgrade) time.Duration {
-	w, err := window.ParseWindow(u.Options.Window)
+	w, err := timetext.ParseWindow(u.Options.Window)
 	if err != nil || u.ScheduledTry == 0 || u.Phase != model.PhaseRolling || !kind.Dispatched(u) {
 		return Limit(u)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -24,7 +24,7 @@ func leaveSilentHost(v Situation) Action {
 		if v.Absent[row.ID] <= v.silenceLimit() {
 			continue
 		}
-		if !dispatch.LeftBehind(row) {
+		if !spec.LeftBehind(row) {
 			work := model.HostWork{LeftBehind: true}
 			return Action{Op: fsm.OpHostWork, Body: fsm.HostWork{ID: v.U.ID, Run: v.U.Runs, Member: row.ID, Work: work}}
 		}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -36,7 +36,7 @@ func (v Situation) candidates() (all []candidate) {
 	rule := s.Estate.Rule(lease.Lease{Run: v.U}, s.Seen())
 	sick := v.sickFirstHost()
 	for i, row := range v.U.Members {
-		if !dispatch.DueForTurn(v.U, row) {
+		if !spec.DueForTurn(v.U, row) {
 			continue
 		}
 		c := candidate{&v.U.Members[i], rule.Hold(row.ID, v.kind().Reboots(v.U.Archive, row))}
@@ -128,7 +128,7 @@ func Rounds(u model.Upgrade, s Observed) map[string]int {
 			}
 			u.Turn, u.MoreTurns = nil, nil
 			round++
-		case dispatch.Baking(&u):
+		case spec.Baking(&u):
 			u.Bake = &model.Bake{Over: true}
 		default:
 			return rounds

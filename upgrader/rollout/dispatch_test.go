@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
 )

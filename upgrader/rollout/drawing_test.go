@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/testrig/drawn"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
 func TestDrawing_MatchesDocs(t *testing.T) {

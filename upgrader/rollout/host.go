@@ -7,12 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -64,7 +63,7 @@ func hostIdle(v Situation) bool {
 func skipIdleHost(v Situation) Action {
 	row := *v.idleHost()
 	why := "it has nothing to do"
-	if dispatch.LeftBehind(row) {
+	if spec.LeftBehind(row) {
 		why = "it has failed its checks"
 	}
 	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{ID: v.U.ID, Member: row.ID, Note: v.name(row.ID) + ": skipped, " + why}}
@@ -72,10 +71,10 @@ func skipIdleHost(v Situation) Action {
 
 // goesOnWithout reports whether the run can leave a host behind: it needs another host, and one of its first hosts.
 func (v Situation) goesOnWithout(row model.Progress) bool {
-	if !dispatch.LeftBehind(row) || v.all(dispatch.LeftBehind) {
+	if !spec.LeftBehind(row) || v.all(spec.LeftBehind) {
 		return false
 	}
-	return len(v.U.Options.First) == 0 || len(dispatch.FirstHosts(v.U)) > 0
+	return len(v.U.Options.First) == 0 || len(spec.FirstHosts(v.U)) > 0
 }
 
 // windowClosed reports whether a host would begin its turn outside the window. That can happen after a long

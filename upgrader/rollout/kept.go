@@ -3,9 +3,9 @@ package rollout
 import (
 	"cmp"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
 )
 
 // Each member keeps its previous binary for a rollback, and checks regularly that the file is still there. It

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/policy"
 )
 
 // The floor is the minimum leader version (S8). Once the new version has led, an older leader's
@@ -25,9 +25,9 @@ func (v Situation) wrongSide(version string) bool {
 		return false
 	}
 	if v.rollingBack() {
-		return policy.Older(v.Floor, version)
+		return release.Older(v.Floor, version)
 	}
-	return policy.Older(version, v.Floor)
+	return release.Older(version, v.Floor)
 }
 
 // rollingBack reports whether the older version should lead, as in a rollback.
@@ -50,12 +50,12 @@ func aboveFloor(v Situation) bool {
 		return false
 	}
 	if v.rollingBack() {
-		return v.Floor != "" && policy.Older(v.Version, v.Floor)
+		return v.Floor != "" && release.Older(v.Version, v.Floor)
 	}
-	if v.U != nil && (v.U.Back == model.BackDone || policy.Older(v.U.Archive.Version, v.Version)) {
+	if v.U != nil && (v.U.Back == model.BackDone || release.Older(v.U.Archive.Version, v.Version)) {
 		return false // the cluster is not being upgraded to this version, so the minimum leader version would stay above the cluster version forever
 	}
-	return policy.Older(v.Gate, v.Version) && (v.Floor == "" || policy.Older(v.Floor, v.Version))
+	return release.Older(v.Gate, v.Version) && (v.Floor == "" || release.Older(v.Floor, v.Version))
 }
 
 func moveFloor(v Situation) Action {
@@ -77,12 +77,12 @@ func handOverToFloor(v Situation) Action { return Action{Do: HandOver, To: v.vot
 
 // voterAtFloor returns a voter at or above the minimum leader version if this member is below it, or "".
 func (s Observed) voterAtFloor() string {
-	if s.Floor == "" || !policy.Older(s.Version, s.Floor) || s.Tries >= Attempts {
+	if s.Floor == "" || !release.Older(s.Version, s.Floor) || s.Tries >= Attempts {
 		return ""
 	}
 	var candidates []string
 	for _, id := range s.Voters {
-		if m := s.Members[id]; id != s.Me && m.Version != "" && !policy.Older(m.Version, s.Floor) {
+		if m := s.Members[id]; id != s.Me && m.Version != "" && !release.Older(m.Version, s.Floor) {
 			candidates = append(candidates, id)
 		}
 	}

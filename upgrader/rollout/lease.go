@@ -8,12 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/natural"
-	"github.com/theseusd/theseus/internal/text/window"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // Seen returns the part of a survey of hosts that the rule for leases needs.
@@ -54,7 +54,7 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 	takesAny := !dispatched && u.Options.Beside() && !v.inWaves() // it passes over a host that is held up
 	needsAll := !dispatched && !takesAny
 	for _, row := range v.U.Members {
-		due := !dispatched || dispatch.DueForTurn(u, row)
+		due := !dispatched || spec.DueForTurn(u, row)
 		if u.Runs == 0 || !v.YetToGo(row) || !due {
 			continue
 		}
@@ -77,13 +77,13 @@ func Active(u *model.Upgrade, now time.Time) bool {
 	if u.Turn != nil || u.Rollback != "" || u.Outage.Active() {
 		return true
 	}
-	if u.Status() != "working" || u.Paused != nil || dispatch.Baking(u) {
+	if u.Status() != "working" || u.Paused != nil || spec.Baking(u) {
 		return false
 	}
 	if u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling || u.Options.Window == "" {
 		return true
 	}
-	w, err := window.ParseWindow(u.Options.Window)
+	w, err := timetext.ParseWindow(u.Options.Window)
 	return err == nil && w.Open(now)
 }
 

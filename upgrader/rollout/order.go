@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // Members take their turns in this order: observers, then voters, each by name (see Rows), and the

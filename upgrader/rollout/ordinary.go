@@ -3,10 +3,10 @@ package rollout
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/service/outage"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/policy"
+	"github.com/theseusd/theseus/model/release"
+	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 // ordinaryPhases and ordinarySteps describe an upgrade without failures or operators' requests.
@@ -174,7 +174,7 @@ func unverified(v Situation) bool {
 
 // allVerified reports whether every participant is verified and still runs the target.
 func allVerified(v Situation) bool {
-	return v.all(func(p model.Progress) bool { return dispatch.LeftBehind(p) || p.Verified && v.unit(p).Arrived })
+	return v.all(func(p model.Progress) bool { return spec.LeftBehind(p) || p.Verified && v.unit(p).Arrived })
 }
 
 // completable reports whether the upgrade may complete automatically. If its options ask to wait for an
@@ -182,7 +182,7 @@ func allVerified(v Situation) bool {
 func completable(v Situation) bool {
 	return !v.U.Completed && !v.U.Finalizing() && !v.U.Options.Hold && !Soaking(v.U) && v.U.Options.Mode != model.ModeBackground &&
 		v.allAtTargetAndIdle() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&
-		(!v.kind().MovesCluster || !policy.Older(v.U.Archive.Version, v.Gate))
+		(!v.kind().MovesCluster || !release.Older(v.U.Archive.Version, v.Gate))
 }
 
 // healthCheckDue reports whether only the final health check of the probation is missing.

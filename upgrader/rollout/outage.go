@@ -6,10 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/dataplan"
-	"github.com/theseusd/theseus/internal/service/outage"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/service/outage"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -289,7 +288,7 @@ func outageJob(v Situation) Action {
 // neverBack returns a service of the package that is not rolled back once it has started, or "".
 func (v Situation) neverBack() string {
 	for _, b := range v.whole.Archive.Services {
-		if pass.RollbackRule(v.whole, b.Name) == model.RollbackNever {
+		if service.RollbackRule(v.whole, b.Name) == model.RollbackNever {
 			return b.Name
 		}
 	}
@@ -351,7 +350,7 @@ func PlanOutage(u *model.Upgrade, members map[string]model.Member, expands bool,
 		c.Note = "no offline migration has work to do, so the service keeps serving"
 	case len(due) > 0 && u.Options.NoOutage:
 		return FailChecks(u, members, fmt.Sprintf("%s needs an outage that the start did not announce, for %s; "+
-			"start again to accept that", dataplan.DataPlace(u.Archive.Service, due[0].Cluster), outage.Names(due)))
+			"start again to accept that", service.DataPlace(u.Archive.Service, due[0].Cluster), outage.Names(due)))
 	case len(due) > 0:
 		c.Note = u.Archive.Service + " will be down for the offline migration " + outage.Names(due)
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -37,7 +37,7 @@ func BeforePoint(u *model.Upgrade) bool {
 		return false
 	}
 	waiting, _ := waitingInPass(u)
-	rule := pass.RollbackRule(u, u.Pass)
+	rule := service.RollbackRule(u, u.Pass)
 	return rule == model.RollbackNever && waiting > 0 || rule != model.RollbackAlways && waiting == 1
 }
 
@@ -62,7 +62,7 @@ func Crossing(u *model.Upgrade, leads bool) string {
 	if u.NoReturn != nil || u.Turn == nil || u.Turn.Back {
 		return ""
 	}
-	rule := pass.RollbackRule(u, u.Pass)
+	rule := service.RollbackRule(u, u.Pass)
 	waiting, _ := waitingInPass(u)
 	if rule == model.RollbackAlways || waiting > 0 && rule != model.RollbackNever && (rule != model.RollbackUntilLeader || !leads) {
 		return ""
@@ -75,7 +75,7 @@ func PointText(u *model.Upgrade, name string) string {
 	if u.Archive.Build(name) == nil {
 		return ""
 	}
-	return manifest.PointText(name, u.Archive.Build(name).Version, pass.RollbackRule(u, name))
+	return manifest.PointText(name, u.Archive.Build(name).Version, service.RollbackRule(u, name))
 }
 
 // LedEarly describes a point of no return that was passed because the new version already leads, as after an
@@ -85,7 +85,7 @@ func LedEarly(u *model.Upgrade, members map[string]model.Member) string {
 		return ""
 	}
 	for _, p := range u.Members {
-		if unit := kind.UnitOf(u, p, members[p.ID]); unit.Leader && unit.Arrived && pass.RollbackRule(u, p.Service) == model.RollbackUntilLeader {
+		if unit := kind.UnitOf(u, p, members[p.ID]); unit.Leader && unit.Arrived && service.RollbackRule(u, p.Service) == model.RollbackUntilLeader {
 			return PointText(u, p.Service) + ", and it leads on " + members[p.ID].Name
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // RowsOf returns the rows for a start of a run of any kind: Rows, ServiceRows or HostRows, as its traits ask.

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -65,7 +65,7 @@ func BackupHost(u *model.Upgrade, members map[string]model.Member) (name, member
 		made := func(made model.ServiceBackup) bool {
 			return made.Service == b.Name && (made.Run == u.Runs || slices.ContainsFunc(rows, Finished))
 		}
-		if len(rows) == 0 || !pass.HasCommand(u, b.Name, manifest.Backup) || slices.ContainsFunc(u.ServiceBackups, made) {
+		if len(rows) == 0 || !service.HasCommand(u, b.Name, manifest.Backup) || slices.ContainsFunc(u.ServiceBackups, made) {
 			continue
 		}
 		first := slices.IndexFunc(rows, func(p model.Progress) bool {
@@ -200,7 +200,7 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 // Unadopted returns a single placeholder name that stands for the hosts that run a service without having
 // adopted it. It returns nil unless the run's options ignore such hosts.
 func Unadopted(u *model.Upgrade) []string {
-	if kind.Of(u).HasPasses && slices.Contains(u.Options.Ignore, pass.FindingUnadopted) {
+	if kind.Of(u).HasPasses && slices.Contains(u.Options.Ignore, service.FindingUnadopted) {
 		return []string{"those that have not adopted it"}
 	}
 	return nil

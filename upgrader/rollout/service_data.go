@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/dataplan"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -17,7 +17,7 @@ import (
 func (v Situation) serviceJob(m model.Migration) fsm.JobMigrate {
 	c := fsm.JobMigrate{Upgrade: v.U.ID, Action: m.Name, Phase: m.Phase, By: ByItself,
 		Reason: "the upgrade to " + v.whole.Archive.Title()}
-	job, deferred := dataplan.MigrationJob(v.whole, m, v.Members, v.Owed)
+	job, deferred := service.MigrationJob(v.whole, m, v.Members, v.Owed)
 	c.Service = job
 	if len(deferred) > 0 {
 		c.Deferred = &fsm.Deferral{Clusters: deferred}
@@ -27,7 +27,7 @@ func (v Situation) serviceJob(m model.Migration) fsm.JobMigrate {
 		parts = append(parts, fmt.Sprintf("begins, phase %s", m.Phase))
 	}
 	for _, cluster := range deferred {
-		parts = append(parts, "is deferred in "+dataplan.DataPlace(m.Service, cluster)+
+		parts = append(parts, "is deferred in "+service.DataPlace(m.Service, cluster)+
 			", until all of its hosts have the new version and the earlier migrations are done")
 	}
 	if len(parts) == 0 {

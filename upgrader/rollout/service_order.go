@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // hostsToGo returns the waiting hosts of the current pass in the order of the run's kind, and then by name.
@@ -74,7 +74,7 @@ func (v Situation) peers(id string) []model.Progress {
 // turnMayRepair reports whether a host's instance is unhealthy and its turn may repair it.
 func (v Situation) turnMayRepair(id string) bool {
 	healthy, up := v.Answered[id]
-	return up && !healthy && (v.goesBack(id) || v.U.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(v.U))
+	return up && !healthy && (v.goesBack(id) || v.U.Phase == model.PhaseFinished || service.AcceptsUnhealthy(v.U))
 }
 
 // objection returns why a host's instance may not be stopped now, or "". Stopping an already unhealthy
@@ -85,7 +85,7 @@ func (v Situation) objection(id string) string {
 	}
 	var why []string
 	for _, p := range v.peers(id) {
-		spared := !Included(p) && (pass.HasCommand(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
+		spared := !Included(p) && (service.HasCommand(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
 		if !v.Answered[p.ID] && !spared {
 			why = append(why, v.describeUnhealthy(p.ID))
 		}

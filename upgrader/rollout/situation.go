@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -89,7 +89,7 @@ type Situation struct {
 
 // Look returns the Situation for a record and a member's observations.
 func Look(u *model.Upgrade, s Observed) Situation {
-	v := Situation{Observed: s, U: pass.PassOf(u, u.Pass), turn: u.Turn, whole: u}
+	v := Situation{Observed: s, U: service.PassOf(u, u.Pass), turn: u.Turn, whole: u}
 	if own := u.TurnOf(s.Me); own != nil {
 		v.turn = own
 	}

@@ -3,8 +3,8 @@ package rollout
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 )
 
 // In a large cluster, the members do their trial runs, their verifications and the restarts of a wave a few at a time. All at

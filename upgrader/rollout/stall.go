@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

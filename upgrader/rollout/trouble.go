@@ -2,7 +2,7 @@ package rollout
 
 import (
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/policy"
+	"github.com/theseusd/theseus/model/release"
 )
 
 // This file has the rows for failures and operators' requests. Urgent rows are tried before the
@@ -212,7 +212,7 @@ func mustCatchUp(v Situation) bool {
 	}
 	p, me := v.U.Member(v.Me), v.Members[v.Me]
 	out := p == nil || p.Step == model.StepExcluded && !LeftOut(v.U, me) || p.Step == model.StepFailed && p.Boot != v.Boot && !Spent(*p)
-	return out && !v.atTarget(v.Me) && policy.Older(me.Version, v.U.Archive.Version)
+	return out && !v.atTarget(v.Me) && release.Older(me.Version, v.U.Archive.Version)
 }
 
 // grantTimedOut reports whether the deadline passed without a turn being granted, for example because a

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/option"
+	"github.com/theseusd/theseus/model/spec"
 )
 
 const (
@@ -17,9 +17,9 @@ const (
 	verifyingLimit = 2 * time.Minute
 
 	// DefaultDeadline is the time limit for a member's turn, as in Digital Rebar.
-	DefaultDeadline = runoption.DefaultDeadline
+	DefaultDeadline = option.DefaultDeadline
 	// DefaultProbation is how long a member must stay healthy before the next one restarts.
-	DefaultProbation = runoption.DefaultProbation
+	DefaultProbation = option.DefaultProbation
 )
 
 // Limit returns the time limit of the current wait.
@@ -74,7 +74,7 @@ func WaitKey(u *model.Upgrade, open bool) string {
 	switch {
 	case u.Outage.Active():
 		return fmt.Sprintf("outage, step %d%s", u.Outage.Step, jobIn(u))
-	case dispatch.Baking(u):
+	case spec.Baking(u):
 		return "rolling, the first hosts bake"
 	case kind.Dispatched(u) && u.Phase == model.PhaseRolling && (p != nil || open && u.Paused == nil):
 		return fmt.Sprintf("rolling, run %d, progress %d", u.Runs, progressIn(u))

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -17,7 +17,7 @@ import (
 // limit while it has a turn, while its instance is unhealthy, and while its member does not answer.
 
 // limit returns how many instances of the current pass may be down at once.
-func (v Situation) limit() int { return pass.MaxUnavailable(v.U, v.U.Pass) }
+func (v Situation) limit() int { return service.MaxUnavailable(v.U, v.U.Pass) }
 
 // inWaves reports whether the hosts of the current pass go in waves.
 func (v Situation) inWaves() bool { return v.limit() > 1 }
@@ -65,7 +65,7 @@ func (v Situation) waveSize() int {
 	if after := v.U.Options.HoldAfter; after > upgraded && v.U.Held != v.U.Runs {
 		size = min(size, after-upgraded)
 	}
-	if waiting, _ := waitingInPass(v.whole); v.U.NoReturn == nil && pass.RollbackRule(v.U, v.U.Pass) != model.RollbackAlways {
+	if waiting, _ := waitingInPass(v.whole); v.U.NoReturn == nil && service.RollbackRule(v.U, v.U.Pass) != model.RollbackAlways {
 		size = min(size, max(1, waiting-1))
 	}
 	return size

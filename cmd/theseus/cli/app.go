@@ -12,8 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
 )
 
 // New returns an App that uses this process's streams and environment.
@@ -41,7 +39,7 @@ type App struct {
 	ExplainAfter time.Duration
 
 	// Local returns the context of this host's member, or an empty one. It may be nil.
-	Local func() contexts.Login
+	Local func() Login
 
 	lookUp func(string) (string, bool) // tells an empty variable from an unset one; may be nil
 

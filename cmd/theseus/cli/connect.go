@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
@@ -94,7 +93,7 @@ func (a *App) WithLocal(c *cobra.Command, do func(*client.Client) error) error {
 	if a.flags.endpoint != "" || a.flags.via != "" {
 		return Usage(c, errors.New("--local asks the member on this host: name no other endpoint or member"))
 	}
-	var in contexts.Login
+	var in Login
 	if a.Local != nil {
 		in = a.Local()
 	}

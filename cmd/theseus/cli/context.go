@@ -6,18 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/model"
 )
 
 // Context returns the context that the user named. If none was named and no endpoint is given, it returns the
 // current context. The result is empty if no context applies. A context's login is sent only to its own
 // endpoints.
-func (a *App) Context() (c contexts.Login, err error) {
+func (a *App) Context() (c Login, err error) {
 	if a.flags.context == "" && a.flags.endpoint != "" {
 		return c, nil
 	}
-	book, err := contexts.ReadContexts(contexts.ContextsPath(a.Env))
+	book, err := ReadContexts(ContextsPath(a.Env))
 	name := cmp.Or(a.flags.context, book.Current)
 	if err != nil || name == "" {
 		return c, err
@@ -36,7 +35,7 @@ func (a *App) Remember(peers []model.Peer) {
 	if err != nil || in.Name == "" || a.flags.insecure || !in.Meet(peers) {
 		return
 	}
-	err = contexts.ChangeContexts(contexts.ContextsPath(a.Env), func(b *contexts.Contexts) error {
+	err = ChangeContexts(ContextsPath(a.Env), func(b *Contexts) error {
 		known, err := b.Named(in.Name)
 		if err == nil && known.Same(in) { // the name may refer to another cluster by now
 			known.Meet(peers)
@@ -57,7 +56,7 @@ func (a *App) Target(typed ...string) (endpoints []string, context string, err e
 	if named := splitEndpoints(a.flags.endpoint); len(named) > 0 {
 		return named, a.flags.context, nil
 	}
-	book, err := contexts.ReadContexts(contexts.ContextsPath(a.Env))
+	book, err := ReadContexts(ContextsPath(a.Env))
 	if err != nil {
 		return nil, "", err
 	}
@@ -69,7 +68,7 @@ func (a *App) Target(typed ...string) (endpoints []string, context string, err e
 
 // Current returns the context that a command without flags uses, and the variable that selects it, if any. An
 // endpoint in the environment overrides all contexts.
-func (a *App) Current(b contexts.Contexts) (name, variable string) {
+func (a *App) Current(b Contexts) (name, variable string) {
 	if name := a.Env("THESEUS_CONTEXT"); name != "" {
 		return name, "THESEUS_CONTEXT"
 	}
@@ -90,7 +89,7 @@ func set(env func(string) string, variables ...string) []string {
 
 // Unused explains why commands would not use the current context c, with a remedy. It returns "" if they
 // would.
-func (a *App) Unused(c contexts.Login) string {
+func (a *App) Unused(c Login) string {
 	logins := set(a.Env, loginVariables()...)
 	if len(logins) > 0 && strings.HasPrefix(a.Env(logins[0]), c.User+":") {
 		logins = nil // the variable names the context's own user

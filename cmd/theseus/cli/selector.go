@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/label"
 )
 
 // singleValue is a flag value that may be given only once.

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/internal/text/shellword"
 )
 

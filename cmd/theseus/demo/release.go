@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/cmd/theseus/setup"
-	"github.com/theseusd/theseus/internal/member/buildstamp"
-	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -45,7 +45,7 @@ func makeRelease(dir string) (r releaseOf, err error) {
 	if err != nil {
 		return r, err
 	}
-	var found buildstamp.StampFinder
+	var found release.StampFinder
 	found.Write(binary)
 	stamps := found.Stamps()
 	if len(stamps) != 1 {
@@ -56,7 +56,7 @@ func makeRelease(dir string) (r releaseOf, err error) {
 	version := func(patch int) string {
 		return fmt.Sprintf("1%s.0.%d", strings.Repeat("0", len(stamps[0].Version)-5), patch)
 	}
-	relabelled := func(patch int) []byte { return buildstamp.Relabel(binary, stamps[0], version(patch)) }
+	relabelled := func(patch int) []byte { return release.Relabel(binary, stamps[0], version(patch)) }
 
 	r = releaseOf{daemon: filepath.Join(dir, "theseusd"), key: filepath.Join(dir, "demo.key.pub")}
 	if err := errors.Join(localrun.WriteProgram(r.daemon, bytes.NewReader(relabelled(0))), staging.Keygen(filepath.Join(dir, "demo.key"), "")); err != nil {

@@ -14,10 +14,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/theseusd/theseus/internal/member/localrun"
-	"github.com/theseusd/theseus/internal/service/kv/kvfile"
-	"github.com/theseusd/theseus/internal/service/pack"
+	"github.com/theseusd/theseus/internal/kv/kvfile"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging/pack"
 )
 
 const (

@@ -18,8 +18,6 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
-	"github.com/theseusd/theseus/cmd/theseus/internal/access"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -225,12 +223,12 @@ func invite(c *cobra.Command, a *cli.App, config *Config, selfUpgrade bool) erro
 		return a.Tell(nil, byHand)
 	}
 	ca, caErr := os.ReadFile(config.Data("tls/ca.pem"))
-	book, bookErr := contexts.ReadContexts(contexts.ContextsPath(a.Env))
+	book, bookErr := cli.ReadContexts(cli.ContextsPath(a.Env))
 	if err := cmp.Or(err, caErr, bookErr); err != nil {
 		return err
 	}
 	password := strings.TrimSpace(string(raw))
-	login := access.LoginFlow{App: a, Endpoint: config.Endpoint(), TTL: 8 * time.Hour, Book: book}
+	login := LoginFlow{App: a, Endpoint: config.Endpoint(), TTL: 8 * time.Hour, Book: book}
 	if err := login.RunWith(c, ca, "admin", password); cli.Answered(model.Unauthorized, http.StatusUnauthorized)(err) {
 		return a.Tell(nil, byHand) // the initial password has been changed, so the user must log in by hand
 	} else if err != nil {

@@ -16,9 +16,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/theseusd/theseus"
-	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/host/disk"
+	"github.com/theseusd/theseus/host/tree"
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"

@@ -15,17 +15,17 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus"
-	"github.com/theseusd/theseus/internal/host/disk"
-	"github.com/theseusd/theseus/internal/host/selfupgrade"
+	"github.com/theseusd/theseus/host/disk"
+	hostself "github.com/theseusd/theseus/host/self"
+	"github.com/theseusd/theseus/host/tree"
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
 )
 
 const (
 	unit       = "theseusd.service"
 	unitDir    = "/etc/systemd/system/"
-	rootDaemon = selfupgrade.HelperLink // the root-owned binary: the member's binary starts as a copy of it, and it runs as the root helper
+	rootDaemon = hostself.HelperLink // the root-owned binary: the member's binary starts as a copy of it, and it runs as the root helper
 
 	// daemonFile is the target of the link rootDaemon. SELinux lets systemd start a program unconfined from
 	// /usr/libexec, and not from /usr/lib.
@@ -115,7 +115,7 @@ func Install(ctx context.Context, daemon string) error {
 		return err == nil
 	}
 	embedded := func(path string) error {
-		return create(path, 0o644, theseus.HostFiles.Open, selfupgrade.UnitSources[path])
+		return create(path, 0o644, theseus.HostFiles.Open, hostself.UnitSources[path])
 	}
 	if err := installDaemon("", daemon); err != nil {
 		return err

@@ -6,25 +6,25 @@ import (
 	"os"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/contexts"
-	"github.com/theseusd/theseus/internal/member/hosttoken"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/hosttoken"
 	"github.com/theseusd/theseus/model"
 )
 
 // LocalMember returns a context for the member that a configuration file describes, with a token that
 // may do only a few things; see package hosttoken.
 // It is empty unless this user can read that member's data directory.
-func LocalMember(configFile string) contexts.Login {
+func LocalMember(configFile string) cli.Login {
 	c, err := ReadConfig(configFile)
 	if err != nil {
-		return contexts.Login{}
+		return cli.Login{}
 	}
 	ca, caErr := os.ReadFile(c.Data("tls/ca.pem"))
 	token, err := hosttoken.Of(c.dataDir)
 	if caErr != nil || err != nil {
-		return contexts.Login{}
+		return cli.Login{}
 	}
-	return contexts.Login{Endpoints: []string{c.Endpoint()}, CA: string(ca), Token: token}
+	return cli.Login{Endpoints: []string{c.Endpoint()}, CA: string(ca), Token: token}
 }
 
 func localClient(c *Config) (*client.Client, error) {

@@ -6,15 +6,15 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/disk"
-	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/disk"
+	hostpatch "github.com/theseusd/theseus/host/patch"
 	"github.com/theseusd/theseus/model"
 )
 
 // checkPinnable refuses keys that another user than root may have chosen. root is the prefix of the host's paths.
 func (c *Config) checkPinnable(root string) error {
-	for _, file := range slices.Concat([]string{c.path, root + patch.HostKeysFile}, c.keyFiles) {
+	for _, file := range slices.Concat([]string{c.path, root + hostpatch.HostKeysFile}, c.keyFiles) {
 		if slices.Contains(c.TrustedKeys, strings.TrimSpace(file)) { // the key itself, and no file
 			continue
 		}
@@ -35,7 +35,7 @@ func checkSelfUpgrade(ctx context.Context, config *Config) error {
 
 // allowSelfUpgrade pins the member's keys for the root helper, and turns that on.
 func allowSelfUpgrade(ctx context.Context, a *cli.App, config *Config) error {
-	if err := patch.AddHostKeys("", config.TrustedKeys); err != nil {
+	if err := hostpatch.AddHostKeys("", config.TrustedKeys); err != nil {
 		return err
 	}
 	if _, err := run(ctx, "systemctl", "enable", "--now", host.HelperUnit); err != nil {
@@ -44,5 +44,5 @@ func allowSelfUpgrade(ctx context.Context, a *cli.App, config *Config) error {
 	for _, key := range config.TrustedKeys {
 		a.Tell(nil, "pinned the key %s: it is now worth root on this host", key)
 	}
-	return a.Tell(nil, "an upgrade also replaces the root helper, the CLI and the units. To end that, delete %s", patch.HostKeysFile)
+	return a.Tell(nil, "an upgrade also replaces the root helper, the CLI and the units. To end that, delete %s", hostpatch.HostKeysFile)
 }

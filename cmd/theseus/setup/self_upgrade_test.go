@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus"
-	"github.com/theseusd/theseus/internal/host/selfupgrade"
+	hostself "github.com/theseusd/theseus/host/self"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -30,7 +30,7 @@ func TestCheckPinnable_SharedKeyFile(t *testing.T) {
 }
 
 func TestUnitSources_Complete(t *testing.T) {
-	sources := slices.Collect(maps.Values(selfupgrade.UnitSources))
+	sources := slices.Collect(maps.Values(hostself.UnitSources))
 	fs.WalkDir(theseus.HostFiles, ".", func(path string, d fs.DirEntry, _ error) error { // an embedded file is readable
 		if !d.IsDir() && path != "docs/config.yaml" && !slices.Contains(sources, path) {
 			t.Errorf("a self-upgrade would not replace %s", path)

@@ -15,9 +15,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/host/disk"
+	"github.com/theseusd/theseus/host/tree"
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 )
@@ -27,7 +27,7 @@ a soft one blocks it unless you accept it with --ignore NAME, and advice never d
 
 The flags are those of start. If the check passes, start accepts the same flags. The
 exit code is 6 if a finding blocks the upgrade, and 3 if nothing is staged.`
-	options, wait := runs.StartFlags(c.Flags()), cli.MaxWait(c.Flags())
+	options, wait := run.StartFlags(c.Flags()), cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		o, err := options(c)
 		if err != nil {

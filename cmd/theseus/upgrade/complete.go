@@ -8,7 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 )
@@ -50,7 +50,7 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	if len(answer.Params) == 0 {
 		return showUnstaged(a, c, api, raw)
 	}
-	return a.ShowChanged(c, raw, runs.StatusTable)
+	return a.ShowChanged(c, raw, run.StatusTable)
 }
 
 // showUnstaged reports the completion of an upgrade that was already unstaged, and so has no status. It names

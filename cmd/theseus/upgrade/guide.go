@@ -10,11 +10,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
-	"github.com/theseusd/theseus/internal/member/confirm"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 )
 
 // guideFlags answer the prompts of an upgrade without a FILE.
@@ -79,7 +78,7 @@ func (g *guide) run() error {
 	if !supportsStaging(info) {
 		return g.upgradeSingle(api, info)
 	}
-	known, err := runs.OnRecord(g.c.Context(), api)
+	known, err := run.OnRecord(g.c.Context(), api)
 	if err != nil {
 		return err
 	}
@@ -95,7 +94,7 @@ func (g *guide) run() error {
 
 // join follows the running upgrade if it is the requested one.
 func (g *guide) join(api *client.Client, known client.Upgrade) error {
-	if t := runs.ViewOf(known).Traits(); !t.Versioned {
+	if t := run.ViewOf(known).Traits(); !t.Versioned {
 		return model.Problemf(model.Conflict, "the %s is in progress: wait for its end with `theseus system upgrade status --follow`", t.Title)
 	}
 	if g.file != "" {
@@ -166,7 +165,7 @@ func (g *guide) confirmAndStart(api *client.Client, u client.Upgrade) (*client.C
 		return nil, err
 	}
 	if !g.yes {
-		api = runs.Confirming(api, u, confirm.Start)
+		api = run.Confirming(api, u, confirm.Start)
 	}
 	return startOwn(g.app, g.c, api, u, g.o)
 }
@@ -231,7 +230,7 @@ func (g *guide) confirmOrDecline(question, otherwise string) error {
 // refused, the user may name another.
 func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err error) {
 	staged := ""
-	if known != nil && known.Status != "finished" && runs.ViewOf(*known).Traits().Versioned {
+	if known != nil && known.Status != "finished" && run.ViewOf(*known).Traits().Versioned {
 		staged, name = known.To, known.Archive
 	}
 	if g.staged {
@@ -253,7 +252,7 @@ func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err
 	}
 }
 
-func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) (name string, err error) {
+func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *File) (name string, err error) {
 	defer in.Close()
 	same := known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest
 	if same && !needsStaging(*known, true) {
@@ -272,9 +271,9 @@ func refusesArchive(err error) bool {
 }
 
 // archive opens the named package, prompting if necessary. It returns nil to use the staged one.
-func (g *guide) archive(staged string) (*archive.File, error) {
+func (g *guide) archive(staged string) (*File, error) {
 	if g.file != "" {
-		return archive.OpenFile(g.app, g.c, g.file)
+		return OpenFile(g.app, g.c, g.file)
 	}
 	question := "Package: a file, a URL or catalog:NAME"
 	if staged != "" {
@@ -288,7 +287,7 @@ func (g *guide) archive(staged string) (*archive.File, error) {
 		if name == "" || name == "-" {
 			continue
 		}
-		in, err := archive.OpenFile(g.app, g.c, name)
+		in, err := OpenFile(g.app, g.c, name)
 		if err == nil || g.c.Context().Err() != nil {
 			return in, err
 		}

@@ -11,10 +11,10 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging/catalog"
 )
 
 const pollEvery = 500 * time.Millisecond
@@ -23,7 +23,7 @@ const pollEvery = 500 * time.Millisecond
 func (j *multiHop) runHops() (err error) {
 	defer func() {
 		if j.last.Raw != nil && j.app.Lines() != j.app.Stdout {
-			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, runs.StatusTable))
+			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, run.StatusTable))
 		}
 	}()
 	if u := j.pending(); u == nil || u.Status == "staged" {
@@ -44,7 +44,7 @@ func (j *multiHop) runHops() (err error) {
 
 // nextStep returns advice for a hop that ended with err, or "" if the error already includes advice.
 func nextStep(err error) string {
-	var failed *runs.Failed
+	var failed *run.Failed
 	switch {
 	case errors.As(err, &failed) && !failed.Stuck():
 		return "; repair the cause and repeat the command, with --force if the build failed; to replace the package, run `theseus system upgrade unstage` first"
@@ -60,7 +60,7 @@ func nextStep(err error) string {
 
 // runHop runs one hop from its current state. If this command starts the last hop, that hop ends like a
 // single upgrade: a rollback stays possible during the soak.
-func (j *multiHop) runHop(h hops.Hop, final bool) error {
+func (j *multiHop) runHop(h catalog.Hop, final bool) error {
 	const notBegun = "this command has not started this hop: repeat it"
 	if err := j.awaitEarlierMigrations(h); err != nil {
 		return cli.GaveUp(j.c.Context(), err, notBegun)
@@ -69,14 +69,14 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 	if err != nil {
 		return cli.GaveUp(j.c.Context(), err, notBegun)
 	}
-	if j.last, err = runs.Watch(j.app, j.c, api, printed); err != nil {
+	if j.last, err = run.Watch(j.app, j.c, api, printed); err != nil {
 		return err
 	}
-	switch err := runs.ReportEnd(j.app, j.last); {
+	switch err := run.ReportEnd(j.app, j.last); {
 	case err != nil:
 		return err
 	case j.last.RolledBack():
-		return &runs.RolledBackError{Last: j.last}
+		return &run.RolledBackError{Last: j.last}
 	case !j.last.Over():
 		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `theseus system upgrade resume`, then repeat this command", h.Item.Version)
 	}
@@ -94,7 +94,7 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 
 // awaitEarlierMigrations waits for the migrations that follow the previous completion, since a start would drop them.
 // Each has a deadline of its own, and then waits for an operator.
-func (j *multiHop) awaitEarlierMigrations(h hops.Hop) error {
+func (j *multiHop) awaitEarlierMigrations(h catalog.Hop) error {
 	if h.Item.OfServices() {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (j *multiHop) awaitEarlierMigrations(h hops.Hop) error {
 		var data model.MigrationReport
 		_, err := j.api.Read(ctx, "system/upgrade/progress", url.Values{"consistent": {"true"}}, &data)
 		switch {
-		case transient(err) && time.Since(heard) < runs.OutageTimeout:
+		case transient(err) && time.Since(heard) < run.OutageTimeout:
 		case err != nil:
 			return err
 		case data.Version == h.Item.Version, data.State == "none", data.State == "done", data.State == "completed":
@@ -125,10 +125,10 @@ func (j *multiHop) awaitEarlierMigrations(h hops.Hop) error {
 
 // begin stages and starts a hop, skipping the steps already done. It returns a client bound to the hop, and
 // the earlier transcript lines, which need not be printed.
-func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err error) {
+func (j *multiHop) begin(h catalog.Hop) (api *client.Client, printed []string, err error) {
 	ctx, file := j.c.Context(), j.files[h.Item.SHA256]
 	if file == nil {
-		return j.api.ForUpgrade(j.record.Archive), runs.EarlierTranscript(*j.record), nil
+		return j.api.ForUpgrade(j.record.Archive), run.EarlierTranscript(*j.record), nil
 	}
 	u, known, err := upgradeWithDigest(ctx, j.api, file.Digest)
 	if err == nil && needsStaging(u, known) {
@@ -146,7 +146,7 @@ func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err 
 		// The hop is followed by its package, because its completion is awaited too.
 		_, err = startOwn(j.app, j.c, api, u, j.optionsFor(u))
 	}
-	return api, runs.EarlierTranscript(u), err
+	return api, run.EarlierTranscript(u), err
 }
 
 // optionsFor returns the run options for a hop. It drops migration options that do not apply to the hop,
@@ -192,7 +192,7 @@ func (j *multiHop) complete(api *client.Client) error {
 	for heard := time.Now(); ; {
 		u, err := api.Upgrade(ctx, true)
 		switch {
-		case transient(err) && time.Since(heard) < runs.OutageTimeout:
+		case transient(err) && time.Since(heard) < run.OutageTimeout:
 		case cli.Answered("", http.StatusNotFound)(err), err == nil && u.Archive != archive:
 			return client.ErrCleared
 		case err != nil:
@@ -227,13 +227,13 @@ func completedMeanwhile(ctx context.Context, api *client.Client, archive string)
 // undoneInSoak follows a hop that failed or was rolled back during its soak, and returns the error that stops
 // the remaining hops.
 func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
-	if j.last, err = runs.Watch(j.app, j.c, api, j.last.Transcript); err != nil {
+	if j.last, err = run.Watch(j.app, j.c, api, j.last.Transcript); err != nil {
 		return err
 	}
 	if j.last.RolledBack() {
-		return &runs.RolledBackError{Last: j.last}
+		return &run.RolledBackError{Last: j.last}
 	}
-	return runs.Failure(j.app, j.last)
+	return run.Failure(j.app, j.last)
 }
 
 // transient reports whether a member did not answer, or had no leader.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -17,12 +17,12 @@ func TestNextStep_AdviceAfterFailedHop(t *testing.T) {
 		err  error
 		want string // "" if no advice is added
 	}{
-		{runs.FollowEnd(client.Upgrade{}, context.Canceled), "the same command resumes"},
+		{run.FollowEnd(client.Upgrade{}, context.Canceled), "the same command resumes"},
 		{&model.Error{Code: 503}, "the same command resumes"},
 		{&model.Error{Code: 409}, "is refused until"},
 		{cli.UsageOf("theseus", errors.New("bad option")), "correct the options"},
-		{&runs.Failed{}, "--force"},
-		{runs.Failure(&cli.App{}, client.Upgrade{RollBack: model.BackFailed, Raw: []byte("{}")}), ""},
+		{&run.Failed{}, "--force"},
+		{run.Failure(&cli.App{}, client.Upgrade{RollBack: model.BackFailed, Raw: []byte("{}")}), ""},
 		{model.Problemf(model.Conflict, "paused"), ""},
 	} {
 		if got := nextStep(c.err); !strings.Contains(got, c.want) || c.want == "" && got != "" {

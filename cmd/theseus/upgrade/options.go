@@ -9,11 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
-	"github.com/theseusd/theseus/internal/runoption"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/option"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/staging/catalog"
@@ -21,12 +19,12 @@ import (
 
 // checkKind refuses the options that are not for the kind of a package.
 func checkKind(o client.RunOptions, it catalog.Item) error {
-	noun := runoption.SelfUpgrade
+	noun := option.SelfUpgrade
 	if it.OfServices() {
-		noun = runoption.ServiceUpgrade
+		noun = option.ServiceUpgrade
 	}
 	for _, name := range o.Names() {
-		option := runoption.Named(name)
+		option := option.Named(name)
 		if why, remedy := option.Refusal(noun); why != "" {
 			return fmt.Errorf("--%s has no effect: %s: %s", option.Flag, why, remedy)
 		}
@@ -35,7 +33,7 @@ func checkKind(o client.RunOptions, it catalog.Item) error {
 }
 
 // checkLimit refuses a --max-unavailable above that of the package's manifest.
-func checkLimit(o client.RunOptions, at hops.Position, it catalog.Item) error {
+func checkLimit(o client.RunOptions, at catalog.Position, it catalog.Item) error {
 	if why := at.RaisesLimit(it, o.MaxUnavailable); why != "" {
 		return fmt.Errorf("--max-unavailable %s is too high, because %s: give a lower value, or omit it", o.MaxUnavailable, why)
 	}
@@ -69,8 +67,8 @@ func checkObserverWaves(c *cobra.Command, api *client.Client) error {
 
 // checkBeforeUpload refuses options that a member would refuse only after it has staged the
 // package. A stream can be read only once, so its options are left to the member.
-func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
-	byKind := func(name string) bool { return runoption.Named(name).RecordedInMore() }
+func checkBeforeUpload(c *cobra.Command, api *client.Client, in *File, o client.RunOptions) error {
+	byKind := func(name string) bool { return option.Named(name).RecordedInMore() }
 	dependsOnPackage := o.Mode == model.ModeBackground || slices.ContainsFunc(o.Names(), byKind)
 	if in.File == nil || !dependsOnPackage {
 		return nil
@@ -104,7 +102,7 @@ func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o
 
 // servicesIn returns a catalog item that lists a package's services and their limits. It leaves checking the
 // signature to the members.
-func servicesIn(ctx context.Context, in *archive.File) (it catalog.Item, migrates bool, err error) {
+func servicesIn(ctx context.Context, in *File) (it catalog.Item, migrates bool, err error) {
 	p, err := staging.OpenContext(ctx, in.File, in.Size, archivefile.DefaultLimits())
 	if err != nil {
 		return it, false, err

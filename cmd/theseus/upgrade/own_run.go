@@ -10,9 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -26,7 +25,7 @@ func needsStaging(u client.Upgrade, known bool) bool {
 }
 
 // stageForRun stages a package, and returns its digest. If the members had it already, it also returns its upgrade.
-func stageForRun(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
+func stageForRun(a *cli.App, c *cobra.Command, api *client.Client, in *File,
 	exclude []string) (name string, u client.Upgrade, err error) {
 	blob, created, err := Stage(a, c, api, in, exclude)
 	if err != nil || created {
@@ -94,7 +93,7 @@ func joinOwn(a *cli.App, api *client.Client, u client.Upgrade) (*client.Client, 
 
 // followOwn follows a run that has started. It keeps a timeout from being reported as one before the start.
 func followOwn(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
-	return cli.GaveUp(c.Context(), runs.FollowRequested(a, c, api, before), cli.SeeStatus)
+	return cli.GaveUp(c.Context(), run.FollowRequested(a, c, api, before), cli.SeeStatus)
 }
 
 // upgradeWithDigest returns the recorded upgrade if its package has this digest.

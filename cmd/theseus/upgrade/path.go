@@ -10,21 +10,19 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
-	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
 // hopPath is the remaining hops to a version. It is derived from the cluster and the catalog alone.
 type hopPath struct {
-	from     hops.Position
-	hops     []hops.Hop
-	stops    []hops.Stop
+	from     catalog.Position
+	hops     []catalog.Hop
+	stops    []catalog.Stop
 	warnings []string
 	// record is the cluster's last upgrade, or nil. If that upgrade is not completed, it is the path's first hop.
 	record *client.Upgrade
@@ -47,15 +45,15 @@ func started(u *client.Upgrade) bool {
 func subject(u client.Upgrade) string { return cmp.Or(u.Service, staging.Product) }
 
 // position reads the running versions. Call it after a consistent read through the same member.
-func position(ctx context.Context, api *client.Client, target catalog.Item) (hops.Position, error) {
+func position(ctx context.Context, api *client.Client, target catalog.Item) (catalog.Position, error) {
 	var info model.Info
 	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
-		return hops.Position{}, err
+		return catalog.Position{}, err
 	}
 	if !supportsStaging(info) {
-		return hops.Position{}, model.Problemf(model.Refused, "%s does not stage packages, which an upgrade over several versions needs: upgrade it to one FILE at a time", api.Endpoint())
+		return catalog.Position{}, model.Problemf(model.Refused, "%s does not stage packages, which an upgrade over several versions needs: upgrade it to one FILE at a time", api.Endpoint())
 	}
-	at := hops.Position{Theseus: info.ClusterVersion, Services: map[string][]string{}, Hosts: map[string][]string{}}
+	at := catalog.Position{Theseus: info.ClusterVersion, Services: map[string][]string{}, Hosts: map[string][]string{}}
 	if !target.OfServices() {
 		return at, nil
 	}
@@ -75,7 +73,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 
 // findPath plans the hops to the target. It changes nothing.
 func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *catalog.Catalog) (p hopPath, err error) {
-	if p.record, err = runs.OnRecord(ctx, api); err != nil {
+	if p.record, err = run.OnRecord(ctx, api); err != nil {
 		return p, err
 	}
 	at, err := position(ctx, api, target)
@@ -83,13 +81,13 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *
 		return p, err
 	}
 	if !target.OfServices() {
-		if p.stops, err = hops.Stops(ctx, in, at.Theseus, target.Version); err != nil {
+		if p.stops, err = catalog.Stops(ctx, in, at.Theseus, target.Version); err != nil {
 			return p, err
 		}
 	}
-	target = hops.WithStops(p.stops, []catalog.Item{target})[0]
-	planned, err := p.plan(at, target, hops.WithStops(p.stops, in.Items()))
-	if model.KindOf(err) == model.Refused && hops.Barrier(p.stops, target.Version) != "" {
+	target = catalog.WithStops(p.stops, []catalog.Item{target})[0]
+	planned, err := p.plan(at, target, catalog.WithStops(p.stops, in.Items()))
+	if model.KindOf(err) == model.Refused && catalog.Barrier(p.stops, target.Version) != "" {
 		var stops []string
 		for _, stop := range p.stops {
 			stops = append(stops, stop.String())
@@ -99,22 +97,22 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *
 	return planned, err
 }
 
-func (p hopPath) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ hopPath, err error) {
+func (p hopPath) plan(at catalog.Position, target catalog.Item, items []catalog.Item) (_ hopPath, err error) {
 	p.from = at
 	u := p.pending()
 	if u == nil {
-		p.hops, p.warnings, err = hops.PlanHops(at, target, items)
+		p.hops, p.warnings, err = catalog.PlanHops(at, target, items)
 		return p, err
 	}
 	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
-	onPath := runs.ViewOf(*u).Traits().Upgrade && i >= 0 && items[i].Name == target.Name && !manifest.Lower(target.Version, u.To)
+	onPath := run.ViewOf(*u).Traits().Upgrade && i >= 0 && items[i].Name == target.Name && !manifest.Lower(target.Version, u.To)
 	otherPackage := onPath && !started(u) && u.Archive != "sha256:"+items[i].SHA256
 	if !onPath || otherPackage {
 		return p, pendingUpgradeError(*u, target)
 	}
 	first := items[i]
 	if !started(u) && !at.Runs(first) { // plan again, since a later package may have replaced one that failed
-		if p.hops, p.warnings, err = hops.PlanHops(at, target, items); err == nil && p.hops[0].Item.SHA256 != first.SHA256 {
+		if p.hops, p.warnings, err = catalog.PlanHops(at, target, items); err == nil && p.hops[0].Item.SHA256 != first.SHA256 {
 			err = pendingUpgradeError(*u, target)
 		}
 		return p, err
@@ -122,16 +120,16 @@ func (p hopPath) plan(at hops.Position, target catalog.Item, items []catalog.Ite
 	hop := at.Hop(first)
 	hop.From = u.From
 	if first.SHA256 != target.SHA256 {
-		p.hops, p.warnings, err = hops.PlanHops(at.After(first), target, items)
+		p.hops, p.warnings, err = catalog.PlanHops(at.After(first), target, items)
 	}
-	p.hops = append([]hops.Hop{hop}, p.hops...)
+	p.hops = append([]catalog.Hop{hop}, p.hops...)
 	return p, err
 }
 
 // pendingUpgradeError refuses a path because of another upgrade that is not completed.
 func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 	what, remedy := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To), "delete it with `theseus system upgrade unstage`"
-	if t := runs.ViewOf(u).Traits(); !t.Upgrade {
+	if t := run.ViewOf(u).Traits(); !t.Upgrade {
 		what = "a " + t.Title
 	}
 	switch u.Status {
@@ -173,7 +171,7 @@ func (e *needsHopsError) Advice() string {
 }
 
 // refuseSkippedStops refuses a package of Theseus from a catalog if the catalog shows that it would skip a migration.
-func refuseSkippedStops(ctx context.Context, api *client.Client, in *archive.File) error {
+func refuseSkippedStops(ctx context.Context, api *client.Client, in *File) error {
 	if in.Catalog == nil || in.Item.OfServices() {
 		return nil
 	}
@@ -181,8 +179,8 @@ func refuseSkippedStops(ctx context.Context, api *client.Client, in *archive.Fil
 	if err != nil {
 		return err
 	}
-	stops, err := hops.Stops(ctx, in.Catalog, at.Theseus, in.Item.Version)
-	if err != nil || hops.Barrier(stops, in.Item.Version) == "" {
+	stops, err := catalog.Stops(ctx, in.Catalog, at.Theseus, in.Item.Version)
+	if err != nil || catalog.Barrier(stops, in.Item.Version) == "" {
 		return err
 	}
 	refusal := model.Problemf(model.Refused, "%s → %s would skip a required stop: %s; nothing was staged",

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
@@ -31,7 +30,7 @@ func TestPath_ResumesFromRecord(t *testing.T) {
 		"of a service":          {client.Upgrade{Status: "working", Service: "kv", To: "1.1.1"}, "kv 1.1.1 already exists (working)"},
 		"completed":             {client.Upgrade{Status: "finished", Service: "kv", Completed: true}, "1.1.1 1.2.0"},
 	} {
-		p, err := hopPath{record: &c.record}.plan(hops.Position{Theseus: "1.0.0"}, items[1], items)
+		p, err := hopPath{record: &c.record}.plan(catalog.Position{Theseus: "1.0.0"}, items[1], items)
 		var versions []string
 		for _, h := range p.hops {
 			versions = append(versions, h.Item.Version)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 )
 
 func pauseCommand(a *cli.App) *cobra.Command {
@@ -31,7 +31,7 @@ func actionCommand(a *cli.App, c *cobra.Command, ask func(*client.Client, contex
 			if err != nil {
 				return err
 			}
-			return a.ShowChanged(c, u.Raw, runs.StatusTable)
+			return a.ShowChanged(c, u.Raw, run.StatusTable)
 		})
 	}
 	return c

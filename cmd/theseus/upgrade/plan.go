@@ -13,13 +13,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/catalog"
 )
 
 func planCommand(a *cli.App) *cobra.Command {
@@ -60,7 +59,7 @@ With --service the path is that of a service in the catalog, by its manifests' f
 type offer struct {
 	newest   string   // the newest stable version
 	releases []string // with the stops among their version rules, which every server understands
-	stops    []hops.Stop
+	stops    []catalog.Stop
 }
 
 // readOffer reads the catalog, if there is one.
@@ -79,20 +78,20 @@ func readOffer(a *cli.App, c *cobra.Command, api *client.Client, to *toFlags) (o
 	if err != nil {
 		return o, err
 	}
-	if o.stops, err = hops.Stops(c.Context(), in, from, target); err != nil {
+	if o.stops, err = catalog.Stops(c.Context(), in, from, target); err != nil {
 		return o, err
 	}
-	o.releases = archive.Candidates(hops.WithStops(o.stops, in.Items()), to.version)
-	if barrier := hops.Barrier(o.stops, target); barrier != "" { // the catalog may lack the target
+	o.releases = Candidates(catalog.WithStops(o.stops, in.Items()), to.version)
+	if barrier := catalog.Barrier(o.stops, target); barrier != "" { // the catalog may lack the target
 		o.releases = append(o.releases, model.Release{Version: target, From: barrier}.String())
 	}
 	return o, nil
 }
 
 // withStops adds the catalog's migrations to the hops of a plan. The server knows only those of the staged package.
-func withStops(p model.Plan, stops []hops.Stop) model.Plan {
+func withStops(p model.Plan, stops []catalog.Stop) model.Plan {
 	for i, h := range p.Hops {
-		at := slices.IndexFunc(stops, func(s hops.Stop) bool { return s.Version == h.To })
+		at := slices.IndexFunc(stops, func(s catalog.Stop) bool { return s.Version == h.To })
 		if at < 0 || h.Known == "staged" {
 			continue
 		}
@@ -111,7 +110,7 @@ func planEnds(ctx context.Context, api *client.Client, to, newest string) (from,
 	if to != "" {
 		return info.ClusterVersion, strings.TrimPrefix(to, "v"), nil
 	}
-	u, err := runs.OnRecord(ctx, api)
+	u, err := run.OnRecord(ctx, api)
 	if err != nil || u == nil || subject(*u) != staging.Product {
 		return info.ClusterVersion, newest, err
 	}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
-	"github.com/theseusd/theseus/internal/member/confirm"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 )
 
 func rollbackCommand(a *cli.App) *cobra.Command {
@@ -54,7 +54,7 @@ needs --ignore writes.`
 				}
 				asker := api
 				if a.InTerminal { // also without a question: a migration may begin before the request arrives
-					asker = runs.Confirming(api, before, confirm.Rollback)
+					asker = run.Confirming(api, before, confirm.Rollback)
 				}
 				if _, err := asker.RollbackIgnoring(c.Context(), accepted...); err != nil {
 					return err
@@ -96,8 +96,8 @@ func confirmRollback(a *cli.App, c *cobra.Command, u client.Upgrade, ignore []st
 // followRollback follows a rollback, skipping the transcript lines in before. An older server reports a requested
 // rollback as a failure, which counts as success here.
 func followRollback(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
-	last, err := runs.Follow(a, c, api, before)
-	if failed, ok := errors.AsType[*runs.Failed](err); ok && failed.WentBack() {
+	last, err := run.Follow(a, c, api, before)
+	if failed, ok := errors.AsType[*run.Failed](err); ok && failed.WentBack() {
 		return a.Tell(nil, "%s", last.FinalState)
 	}
 	return err

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
@@ -28,11 +27,11 @@ func stageCommand(a *cli.App) *cobra.Command {
 Only the bytes that the cluster lacks are sent. If the connection breaks, the
 upload is resumed, through the next endpoint if THESEUS_ENDPOINT names several. The
 same command resumes it too, within a day.
-` + archive.FileHelp
+` + FileHelp
 	exclude := c.Flags().StringSlice("exclude", nil, "do not wait for this member, by name or id (repeatable)")
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := archive.CheckFileName(c, args[0]); err != nil {
+		if err := CheckFileName(c, args[0]); err != nil {
 			return err
 		}
 		return wait(c, func() error {
@@ -43,7 +42,7 @@ same command resumes it too, within a day.
 }
 
 func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, exclude []string) error {
-	in, err := archive.OpenFile(a, c, file)
+	in, err := OpenFile(a, c, file)
 	if err != nil {
 		return err
 	}
@@ -64,7 +63,7 @@ func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, ex
 }
 
 // Stage uploads a package and shows the progress.
-func Stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string) (blob model.BlobInfo, created bool, err error) {
+func Stage(a *cli.App, c *cobra.Command, api *client.Client, in *File, exclude []string) (blob model.BlobInfo, created bool, err error) {
 	if err := refuseSkippedStops(c.Context(), api, in); err != nil {
 		return blob, false, err
 	}
@@ -97,7 +96,7 @@ func stagedOn(exclude []string) string {
 }
 
 // upload sends the bytes that the cluster lacks, and resumes after a broken connection.
-func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string, p *cli.Progress) (model.BlobInfo, bool, error) {
+func upload(a *cli.App, c *cobra.Command, api *client.Client, in *File, exclude []string, p *cli.Progress) (model.BlobInfo, bool, error) {
 	blob, created, sent, err := api.Upload(c.Context(), client.Upload{
 		Archive: in.File, Size: in.Size, Digest: in.Digest, Exclude: exclude, Patience: uploadRetryLimit, At: p.At, Lost: p.Cut})
 	p.End()
@@ -118,7 +117,7 @@ func notStaged(ctx context.Context, err error) error {
 const inlineLimit = 15 * time.Minute
 
 // inline upgrades a single server in one request, and waits until it runs another version.
-func inline(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, before string) error {
+func inline(a *cli.App, c *cobra.Command, api *client.Client, in *File, before string) error {
 	p := a.Progress(in, in.Size, "the server is checking the package")
 	blob, err := api.Inline(c.Context(), p, in.Size)
 	p.End()

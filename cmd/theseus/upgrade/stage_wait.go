@@ -8,8 +8,8 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/legacy"
 )
 
 // uploadWaits explains why an upload stands still.

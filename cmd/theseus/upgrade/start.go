@@ -5,7 +5,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 )
 
 // These tell how an upgrade stands if --max-wait passes before it is followed.
@@ -30,7 +30,7 @@ With --at the upgrade starts at that time, whichever member leads then. With --w
 members are upgraded only while the window is open. When it closes, the current member
 is finished, and the next one waits until it opens again. Use status to see
 the schedule, and cancel to remove it.`
-	options, wait := runs.StartFlags(c.Flags()), cli.MaxWait(c.Flags())
+	options, wait := run.StartFlags(c.Flags()), cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		o, err := options(c)
 		if err != nil {
@@ -48,5 +48,5 @@ func start(a *cli.App, c *cobra.Command, api *client.Client, o client.RunOptions
 	if err != nil {
 		return cli.GaveUp(c.Context(), cli.Misread(c, err), maybeStarted)
 	}
-	return a.ShowChanged(c, u.Raw, runs.StatusTable)
+	return a.ShowChanged(c, u.Raw, run.StatusTable)
 }

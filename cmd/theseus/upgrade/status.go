@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 )
@@ -24,7 +24,7 @@ func statusCommand(a *cli.App) *cobra.Command {
 		if followed, err := follow(c); followed || err != nil {
 			return err
 		}
-		return showNoUpgrade(a, c, a.Read(c, runs.StatusTable, "system/upgrade/status"))
+		return showNoUpgrade(a, c, a.Read(c, run.StatusTable, "system/upgrade/status"))
 	}
 	return c
 }
@@ -40,9 +40,9 @@ func FollowFlags(a *cli.App, c *cobra.Command) func(c *cobra.Command) (followed 
 		return true, wait(c, func() error {
 			return showNoUpgrade(a, c, a.With(c, func(api *client.Client) error {
 				if a.Asked() == "json" {
-					return runs.FollowEvents(a, c, api)
+					return run.FollowEvents(a, c, api)
 				}
-				return runs.FollowUpgrade(a, c, api, nil)
+				return run.FollowUpgrade(a, c, api, nil)
 			}))
 		})
 	}
@@ -83,7 +83,7 @@ func showNoUpgrade(a *cli.App, c *cobra.Command, err error) error {
 func whyCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("why", "Explain what the upgrade is waiting for, and list your options", 0, 0, nil)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return showNoUpgrade(a, c, a.Read(c, runs.WhyTable, "system/upgrade/status"))
+		return showNoUpgrade(a, c, a.Read(c, run.WhyTable, "system/upgrade/status"))
 	}
 	return c
 }

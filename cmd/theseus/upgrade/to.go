@@ -12,9 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/internal/helptext"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/catalog"
@@ -32,7 +30,7 @@ The first failure stops the command. After an interruption the same command resu
 // toFlags name the target of an upgrade through a catalog.
 type toFlags struct {
 	version, service string
-	catalog          archive.CatalogFlags
+	catalog          CatalogFlags
 }
 
 func (t *toFlags) define(f *pflag.FlagSet) {
@@ -86,8 +84,8 @@ type multiHop struct {
 	guide
 	hopPath
 	api   *client.Client
-	files map[string]*archive.File // by SHA-256
-	last  client.Upgrade           // the latest state seen of any hop
+	files map[string]*File // by SHA-256
+	last  client.Upgrade   // the latest state seen of any hop
 }
 
 func upgradeThrough(g guide, t *toFlags) error {
@@ -99,9 +97,9 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if err != nil {
 			return err
 		}
-		j := &multiHop{guide: g, api: api, files: map[string]*archive.File{}}
+		j := &multiHop{guide: g, api: api, files: map[string]*File{}}
 		j.hopPath, err = findPath(g.c.Context(), api, target, in)
-		if errors.Is(err, hops.ErrArrived) { // the last hop may have completed after an earlier command was killed
+		if errors.Is(err, catalog.ErrArrived) { // the last hop may have completed after an earlier command was killed
 			j.write(err.Error())
 			return j.verify(target.Version)
 		}
@@ -199,7 +197,7 @@ func (j *multiHop) download(in *catalog.Catalog) error {
 		}
 		err := j.checkPlatforms(h.Item, peers)
 		if err == nil {
-			j.files[h.Item.SHA256], err = archive.Fetch(j.c.Context(), j.app, in, h.Item)
+			j.files[h.Item.SHA256], err = Fetch(j.c.Context(), j.app, in, h.Item)
 		}
 		if err == nil {
 			err = checkRules(h, *j.files[h.Item.SHA256].Item)
@@ -215,8 +213,8 @@ func (j *multiHop) download(in *catalog.Catalog) error {
 
 // checkRules refuses a Theseus hop that the catalog's index allows but the package's own rules forbid. The
 // catalog has already compared the rules of services.
-func checkRules(h hops.Hop, packaged catalog.Item) error {
-	at := hops.Position{Theseus: h.From}
+func checkRules(h catalog.Hop, packaged catalog.Item) error {
+	at := catalog.Position{Theseus: h.From}
 	if why := at.Refusal(packaged); why != "" && !at.Runs(packaged) {
 		return model.Problemf(model.Refused, "the catalog does not state the upgrade rules of %s, which forbid this hop (%s): build the catalog again", packaged.Reference(), why)
 	}

@@ -5,13 +5,13 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 )
 
 func unstageCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("unstage", "Delete the staged package; a running upgrade stops after the current step", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			api, ahead, err := runs.ConfirmUnstage(a, c, api)
+			api, ahead, err := run.ConfirmUnstage(a, c, api)
 			if err != nil {
 				return err
 			}

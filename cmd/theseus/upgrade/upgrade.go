@@ -15,19 +15,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
 )
 
 // Command returns `theseus system upgrade`.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
-		stageCommand(a), startCommand(a), statusCommand(a), runs.ProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a),
+		stageCommand(a), startCommand(a), statusCommand(a), run.ProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a),
 		checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
 		rollbackCommand(a), completeCommand(a),
-		cancelCommand(a), unstageCommand(a), runs.HistoryCommand(a), runs.ReceiptCommand(a))
+		cancelCommand(a), unstageCommand(a), run.HistoryCommand(a), run.ReceiptCommand(a))
 	c.Long = c.Short + `.
 
 If the package is already staged, the command starts or retries its upgrade, or follows
@@ -39,8 +38,8 @@ package and followed until it runs another version.
 Without a FILE, on a terminal, the command asks for what is missing: the address of a
 member, a login, the package. It shows the plan and the findings of a trial run on every
 member, and starts only after you confirm.
-` + toHelp + archive.FileHelp
-	run, maxWait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
+` + toHelp + FileHelp
+	run, maxWait := run.Flags(c.Flags()), cli.MaxWait(c.Flags())
 	wait := func(c *cobra.Command, do func() error) error {
 		// The start and every step after it describe their own timeouts.
 		return maxWait(c, func() error {
@@ -73,7 +72,7 @@ member, and starts only after you confirm.
 		if len(args) > 1 {
 			return cli.Usage(c, fmt.Errorf("expected one FILE or a command"))
 		}
-		if err := errors.Join(archive.CheckFileName(c, args[0]), guided.unused(c)); err != nil {
+		if err := errors.Join(CheckFileName(c, args[0]), guided.unused(c)); err != nil {
 			return err
 		}
 		return wait(c, func() error {
@@ -89,7 +88,7 @@ func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o 
 	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
 		return err
 	}
-	in, err := archive.OpenFile(a, c, file)
+	in, err := OpenFile(a, c, file)
 	if err != nil {
 		return err
 	}
@@ -98,7 +97,7 @@ func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o 
 }
 
 // upgradeWithPackage runs a rolling or an inline upgrade, whichever the server supports.
-func upgradeWithPackage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, info model.Info, o client.RunOptions) error {
+func upgradeWithPackage(a *cli.App, c *cobra.Command, api *client.Client, in *File, info model.Info, o client.RunOptions) error {
 	switch {
 	case supportsStaging(info):
 		return rolling(a, c, api, in, o)
@@ -118,7 +117,7 @@ func supportsStaging(info model.Info) bool {
 }
 
 // rolling stages the package and starts the upgrade, skipping steps already done, and follows it to its end.
-func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
+func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *File, o client.RunOptions) error {
 	u, known, err := upgradeWithDigest(c.Context(), api, in.Digest)
 	if err != nil {
 		return err

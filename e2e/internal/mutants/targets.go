@@ -16,63 +16,63 @@ type suite struct {
 
 var (
 	rolloutTests = suite{dir: "upgrader/rollout"}
-	kindTests    = []suite{{dir: "internal/kind"}, {dir: "internal/kind/hostrun"}, rolloutTests, {dir: "internal/estate/lease"},
-		{dir: "upgrader/start"}, {dir: "upgrader/report"}, {dir: "upgrader/notify"}, {dir: "upgrader/receipt"}}
-	agentTests = []suite{{dir: "upgrader/internal/agent/executor"}, {dir: "upgrader/internal/agent/monitor"},
-		{dir: "upgrader/internal/services"},
-		{dir: "upgrader/internal/hosts/maintenance"}, {dir: "upgrader/internal/hosts/patching"},
-		{dir: "upgrader/internal/agent"}}
+	kindTests    = []suite{{dir: "model/kind"}, {dir: "model/patch"}, rolloutTests, {dir: "model/lease"},
+		{dir: "upgrader/control"}, {dir: "upgrader/report"}, {dir: "upgrader/notify"}, {dir: "upgrader/receipt"}}
+	agentTests = []suite{{dir: "upgrader/agent"}, {dir: "upgrader/agent"},
+		{dir: "upgrader/service"},
+		{dir: "upgrader/patch/turn"}, {dir: "upgrader/patch/turn"},
+		{dir: "upgrader/agent/wiring"}}
 )
 
 var (
-	hostTests = []suite{{dir: "internal/service/instance"}, {dir: "internal/service/deploy"}, {dir: "internal/service/adopt"},
-		{dir: "internal/host/patch"}, {dir: "internal/host/rootcall"}, {dir: "internal/host"}, helperTests}
-	systemTests = append([]suite{{dir: "internal/host/system"}, {dir: "internal/host/kernel"}, {dir: "internal/host/pkgmgr"},
-		{dir: "internal/host/apt"}, {dir: "internal/host/dnf"}, {dir: "internal/host/offline"}, {dir: "internal/host/undo"},
-		{dir: "internal/host/installer"}}, hostTests...)
-	helperTests = suite{dir: "cmd/theseusd/internal/helper"}
+	hostTests = []suite{{dir: "host/instance"}, {dir: "host/deploy"}, {dir: "host/adopt"},
+		{dir: "host/patch"}, {dir: "host/rootcall"}, {dir: "host"}, helperTests}
+	systemTests = append([]suite{{dir: "host/system"}, {dir: "host/kernel"}, {dir: "host/pkgmgr"},
+		{dir: "host/apt"}, {dir: "host/dnf"}, {dir: "host/apt"}, {dir: "host/undo"},
+		{dir: "host/installer"}}, hostTests...)
+	helperTests = suite{dir: "host/helper"}
 )
 
 var targets = []target{
 	{"upgrader/rollout", []suite{rolloutTests}},
-	{"internal/estate/dispatch", kindTests},
-	{"internal/kind", kindTests},
-	{"internal/kind/hostrun", kindTests},
-	{"internal/kind/self", kindTests},
-	{"internal/kind/servicerestart", kindTests},
-	{"internal/kind/serviceupgrade", kindTests},
-	{"internal/kind/spec", kindTests},
-	{"upgrader/internal/agent/executor", agentTests},
-	{"upgrader/internal/agent/journal", agentTests},
-	{"upgrader/internal/agent/local", agentTests},
-	{"upgrader/internal/agent/monitor", agentTests},
-	{"upgrader/internal/agent/step", agentTests},
-	{"upgrader/internal/services", agentTests},
-	{"upgrader/internal/hosts/baseline", agentTests},
-	{"upgrader/internal/hosts/inventory", agentTests},
-	{"upgrader/internal/hosts/maintenance", agentTests},
-	{"upgrader/internal/hosts/patching", agentTests},
+	{"model/spec", kindTests},
+	{"model/kind", kindTests},
+	{"model/patch", kindTests},
+	{"model/kind", kindTests},
+	{"model/kind", kindTests},
+	{"model/kind", kindTests},
+	{"model/spec", kindTests},
+	{"upgrader/agent", agentTests},
+	{"upgrader/agent/journal", agentTests},
+	{"upgrader/agent/local", agentTests},
+	{"upgrader/agent", agentTests},
+	{"upgrader/agent/step", agentTests},
+	{"upgrader/service", agentTests},
+	{"upgrader/patch/turn", agentTests},
+	{"upgrader/patch/turn", agentTests},
+	{"upgrader/patch/turn", agentTests},
+	{"upgrader/patch/turn", agentTests},
 
 	// The code that runs as root.
-	{"internal/host", hostTests},
-	{"internal/service/adopt", hostTests},
-	{"internal/service/deploy", hostTests},
-	{"internal/host/disk", systemTests},
-	{"internal/service/instance", hostTests},
-	{"internal/host/patch", hostTests},
-	{"internal/service/records", hostTests},
-	{"internal/host/rootcall", hostTests},
-	{"internal/service/hazard", append([]suite{{dir: "internal/service/hazard", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
+	{"host", hostTests},
+	{"host/adopt", hostTests},
+	{"host/deploy", hostTests},
+	{"host/disk", systemTests},
+	{"host/instance", hostTests},
+	{"host/patch", hostTests},
+	{"host/records", hostTests},
+	{"host/rootcall", hostTests},
+	{"host/deploy", append([]suite{{dir: "host/deploy", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
 	{"internal/os/proc", append([]suite{{dir: "internal/os/proc"}}, hostTests...)},
-	{"internal/host/apt", systemTests},
-	{"internal/host/cve", systemTests},
-	{"internal/host/dnf", systemTests},
-	{"internal/host/installer", systemTests},
-	{"internal/host/kernel", systemTests},
-	{"internal/host/offline", systemTests},
-	{"internal/host/pkgmgr", systemTests},
-	{"internal/host/system", systemTests},
-	{"internal/host/undo", systemTests},
+	{"host/apt", systemTests},
+	{"host/pkgmgr", systemTests},
+	{"host/dnf", systemTests},
+	{"host/installer", systemTests},
+	{"host/kernel", systemTests},
+	{"host/apt", systemTests},
+	{"host/pkgmgr", systemTests},
+	{"host/system", systemTests},
+	{"host/undo", systemTests},
 	{"internal/os/unit", append([]suite{{dir: "internal/os/unit"}}, hostTests...)},
-	{"cmd/theseusd/internal/helper", []suite{helperTests}},
+	{"host/helper", []suite{helperTests}},
 }

@@ -49,13 +49,13 @@ func (s Surface) addJSONTags(root string) error {
 func listsTypes(pkg string) bool {
 	parts := strings.Split(pkg, "/")
 	public := parts[0] != "cmd" && parts[0] != "e2e" && !slices.Contains(parts, "internal")
-	return public || pkg == "internal/runview"
+	return public || pkg == "upgrader/report/view"
 }
 
 func (s Surface) addFile(pkg string, file *ast.File) {
 	// The recipes and the view of a run are part of the CLI.
-	owners := map[string]string{"api": "api", "cmd/theseus": "cmd/theseus", "internal/service/recipes": "cmd/theseus",
-		"internal/runview": "cmd/theseus"}
+	owners := map[string]string{"api": "api", "cmd/theseus": "cmd/theseus", "host/recipe": "cmd/theseus",
+		"upgrader/report/view": "cmd/theseus"}
 	for tree, owner := range owners {
 		if strings.HasPrefix(pkg+"/", tree+"/") {
 			s.add("json "+owner, jsonNames(file)...)

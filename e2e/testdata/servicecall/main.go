@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/rootcall"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 )

@@ -1,0 +1,88 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/os/sleep"
+)
+
+// The code in authority*.go manages the CAs that API clients trust, and issues each member's API
+// certificate.
+//
+// A CA's private key is stored as one encrypted copy per voter. A member without a copy, such as an
+// observer, asks a voter to sign. When a holder of a copy is removed, the leader creates a new CA.
+// Clients need the new CA first, so the old one keeps signing until an operator retires it. For the
+// same reason, only an operator can replace a pending CA.
+//
+// All pending work is derived from the records and the Raft configuration, so a new leader can
+// continue it. Members do not use these CAs to authenticate each other.
+
+// Paths of the CA calls between members.
+const (
+	pathCertify = "/certify"
+	pathChange  = "/authority"
+	pathTaken   = "/authority/taken"
+	pathCopies  = "/authority/copies"
+)
+
+const (
+	checkInterval = 10 * time.Minute // between checks while the records do not change
+	retryDelay    = time.Second      // after a failure; also the minimum time between checks
+)
+
+// AuthorityConfig holds an Authority's dependencies.
+type AuthorityConfig struct {
+	Issuer
+	Raft    *consensus.Raft
+	Calls   *port.Calls
+	Router  *Router
+	Commits *Committer
+	Log     *slog.Logger
+}
+
+// Authority manages the API CAs on one member.
+type Authority struct{ AuthorityConfig }
+
+// NewAuthority returns an Authority and registers its call handlers.
+func NewAuthority(c AuthorityConfig) *Authority {
+	a := &Authority{c}
+	c.Calls.Handle(pathCertify, a.answerCertify)
+	c.Calls.Handle(pathChange, a.answerChange)
+	c.Calls.Handle(pathTaken, a.answerTaken)
+	c.Calls.Handle(pathCopies, a.answerCopies)
+	return a
+}
+
+// Run reconciles certificates and CAs whenever the records change, until ctx is done.
+func (a *Authority) Run(ctx context.Context) {
+	for last, logged := "", ""; ctx.Err() == nil; {
+		changed, next := a.Store.Steered(), checkInterval
+		text := ""
+		err := errors.Join(a.issue(false, a.voterSigner(ctx)), a.putKey(ctx), a.reconcile(ctx))
+		if err != nil {
+			text = err.Error()
+		}
+		if done, failed := a.distrust(ctx); err != nil || failed != nil || !done {
+			next = retryDelay
+		}
+		if text != "" && text == last && text != logged { // log an error only if it repeats: a single failure is normal until a joiner is recorded
+			a.Log.Warn("could not maintain the API certificates; retrying", "error", text)
+			logged = text
+		}
+		last = text
+		select {
+		case <-changed:
+		case <-time.After(next):
+		case <-ctx.Done():
+		}
+		if !a.Keys.Serving() {
+			continue // skip the pause: clients are waiting for a certificate
+		}
+		sleep.For(ctx, retryDelay)
+	}
+}

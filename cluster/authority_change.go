@@ -1,0 +1,162 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// changeRequest asks the leader to create a successor to the newest CA, or to retire the current CA. It names
+// the existing CA by fingerprint, which makes the request idempotent.
+type changeRequest struct {
+	After  string `json:"after"`
+	Retire string `json:"retire"`
+}
+
+// Rotate creates a new API CA, which takes over when the current one is retired.
+func (a *Authority) Rotate(ctx context.Context) error {
+	return a.request(ctx, "asked for a new CA for the API", func(cas model.Authorities) (r changeRequest, err error) {
+		r.After, err = pki.Fingerprint(cas.Newest().Cert)
+		return r, err
+	})
+}
+
+// Retire switches signing to the new CA. Clients that do not trust that CA can no longer connect. Retire
+// waits briefly for the members to get certificates from the new CA, because joiners now reject certificates
+// from any other CA.
+func (a *Authority) Retire(ctx context.Context) error {
+	err := a.request(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
+		if cas.Next == nil {
+			return r, model.Problemf(model.Conflict, "retire the API CA: there is no next CA: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
+		}
+		r.Retire, err = pki.Fingerprint(cas.Current.Cert)
+		return r, err
+	})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, a.Router.Limit())
+	defer cancel()
+	for again := time.Tick(retryDelay / 10); a.Commits.ReadIndex(ctx) == nil; {
+		if served, err := a.served(ctx); served || err != nil {
+			return nil
+		}
+		select {
+		case <-again:
+		case <-ctx.Done():
+		}
+	}
+	return nil // the CA is retired even if some members still use it; `theseus system ha ca` lists those members
+}
+
+func (a *Authority) request(ctx context.Context, what string, of func(model.Authorities) (changeRequest, error)) error {
+	if err := a.Commits.ReadIndex(ctx); err != nil {
+		return err
+	}
+	s, err := a.readState()
+	if err != nil {
+		return err
+	}
+	if s.cas.Number == 0 {
+		return model.Problemf(model.Conflict, "change the API CA: the cluster keeps the CA of an earlier release until the upgrade of all members is completed: try again after that")
+	}
+	r, err := of(s.cas)
+	if err != nil {
+		return err
+	}
+	if err := a.Commits.Note(ctx, model.AuditAdmin, what); err != nil {
+		return err
+	}
+	return a.Router.Through(ctx, "change the API CA", func(ctx context.Context, leader string) error {
+		return a.Calls.Call(ctx, leader, pathChange, r, nil)
+	})
+}
+
+func (a *Authority) answerChange(ctx context.Context, _ string, body []byte) (any, error) {
+	var r changeRequest
+	if err := strictjson.Decode(body, &r); err != nil {
+		return nil, model.Problemf(model.Malformed, "change the API CA: %w", err)
+	}
+	for {
+		if !a.Raft.Leading() {
+			return nil, a.Raft.NotLeader()
+		}
+		s, err := a.readState()
+		if err != nil {
+			return nil, err
+		}
+		cas, done, err := s.changed(r, a.Keys.Clock.Now())
+		if err != nil || done {
+			return struct{}{}, err
+		}
+		if err := a.put(ctx, cas); !errors.Is(err, fsm.ErrConflict) {
+			return struct{}{}, err
+		}
+	}
+}
+
+// changed returns the CAs after applying r. done is true if there is nothing to commit.
+func (s caState) changed(r changeRequest, now time.Time) (cas model.Authorities, done bool, err error) {
+	cas = s.cas
+	if r.Retire == "" {
+		newest, err := pki.Fingerprint(cas.Newest().Cert)
+		if err != nil || newest != r.After {
+			return cas, true, err
+		}
+		cas.Next, err = s.newCA(now)
+		return cas, false, err
+	}
+	if slices.Contains(cas.Retired, r.Retire) || cas.Next == nil {
+		return cas, true, nil
+	}
+	if s.exposed(*cas.Next) {
+		return cas, true, model.Problemf(model.Conflict, "retire the API CA: a removed voter also has the next CA's key: make another with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
+	}
+	cas, err = s.promoteNext(now)
+	return cas, false, err
+}
+
+// promoteNext makes the next CA current. If there is no next CA, or no member has its key, promoteNext
+// creates a new one first.
+func (s caState) promoteNext(now time.Time) (cas model.Authorities, err error) {
+	cas = s.cas
+	fingerprint, err := pki.Fingerprint(cas.Current.Cert)
+	if err != nil {
+		return cas, err
+	}
+	next := cas.Next
+	if next == nil || !s.readable(*next) {
+		if next, err = s.newCA(now); err != nil {
+			return cas, err
+		}
+	}
+	cas.Current, cas.Next, cas.Retired = *next, nil, append(slices.Clone(cas.Retired), fingerprint)
+	return cas, nil
+}
+
+// Settle waits briefly for the leader to create a new CA. It waits only if there is a single CA and a removed
+// member has that CA's key. The leader creates the new CA whether or not Settle is called.
+func (a *Authority) Settle(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, HoldLimit)
+	defer cancel()
+	for {
+		changed := a.Store.Changed()
+		if a.Commits.ReadIndex(ctx) != nil {
+			return
+		}
+		if s, err := a.readState(); err != nil || s.cas.Number == 0 || s.cas.Next != nil || !s.exposed(s.cas.Current) {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}

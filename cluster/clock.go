@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// The code in clock*.go detects a wrong local clock by asking the other members for the time. If a member's clock is
+// off by days, the other members' certificates look expired to it, and its renewed certificate looks not yet
+// valid to them. While a majority agrees on a different time, the member uses that time, but only for
+// certificates and for checking proposals. It never sets the system clock.
+
+const (
+	limit = 10 * time.Second // for reading the other members' clocks
+	path  = "/ping"          // any path works: only the Date header is used
+)
+
+// ClockConfig holds a ClockWatch's dependencies.
+type ClockConfig struct {
+	Keys  *pki.Keys
+	Raft  *consensus.Raft
+	Store *store.Store
+	Self  string // the id of this member
+	Log   *slog.Logger
+}
+
+// ClockWatch compares the clock of one member with those of the others.
+type ClockWatch struct {
+	ClockConfig
+	issue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
+}
+
+// Check compares the local clock with those of the voters and a few observers. If the local clock is wrong, Issues
+// reports the problem from then on.
+func (w *ClockWatch) Check(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	own, began := w.Keys.Clock.Own(), time.Now()
+	others := PanelOf(w.Raft.Servers(), w.Self)
+	readings := w.readClocks(ctx, others)
+	issue, group := "", agreed(readings, len(others)+1)
+	switch {
+	case group == nil && (len(readings) == 0 || w.Keys.Clock.Following()):
+		return // too few answers to decide
+	case group == nil:
+		issue = disagreement(readings)
+	case withSelf(group):
+		w.Keys.Clock.Follow(time.Time{})
+	default:
+		ahead := group[len(group)/2].ahead
+		w.Keys.Clock.Follow(own.Add(time.Since(began)).Add(ahead))
+		issue = fmt.Sprintf("its clock is %s: set it, and run a time service (chrony, systemd-timesyncd); until then its certificates use the time of the other members", describeSkew(-ahead, group))
+	}
+	if before := w.issue.Swap(&issue); issue != "" && (before == nil || *before != issue) {
+		w.Log.Warn("clock skew between members", "found", issue)
+	}
+}
+
+// Issues returns the clock problem found by Check, if any.
+func (w *ClockWatch) Issues() []string {
+	if issue := w.issue.Load(); issue != nil && *issue != "" {
+		return []string{*issue}
+	}
+	return nil
+}
+
+func (w *ClockWatch) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
+	var mu sync.Mutex // guards all
+	var wg sync.WaitGroup
+	names := w.memberNames()
+	for _, s := range others {
+		wg.Go(func() {
+			ahead, err := w.readClock(ctx, s.ID, s.Address)
+			if err != nil {
+				return // skip a member that is down or refuses the connection
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all = append(all, reading{name: names[s.ID], ahead: ahead})
+		})
+	}
+	wg.Wait()
+	slices.SortFunc(all, func(a, b reading) int { return natural.Compare(a.name, b.name) })
+	return all
+}
+
+// memberNames returns the names of the recorded members, by ID.
+func (w *ClockWatch) memberNames() map[string]string {
+	names := map[string]string{}
+	members, err := fsm.Read(w.Store, (*fsm.View).Members)
+	for _, m := range members {
+		names[m.ID] = m.Name
+	}
+	if err != nil {
+		w.Log.Debug("could not read the names of the members", "error", err)
+	}
+	return names
+}
+
+// readClock returns a member's clock offset, using the Date header of its response. The local clock may be
+// wrong, so the member's certificate is verified as of the middle of its validity period.
+func (w *ClockWatch) readClock(ctx context.Context, id, address string) (ahead time.Duration, err error) {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return w.Keys.DialAt(ctx, address, port.ProtocolCall, id, func(c *x509.Certificate) time.Time { return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 2) })
+	}
+	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+id+path, strings.NewReader("{}"))
+	if err != nil {
+		return 0, err
+	}
+	answer, err := client.Do(r)
+	if err != nil {
+		return 0, err
+	}
+	defer answer.Body.Close()
+	theirs, err := http.ParseTime(answer.Header.Get("Date"))
+	return theirs.Sub(w.Keys.Clock.Own()), err
+}

@@ -1,0 +1,121 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/model"
+)
+
+// ReadIndex waits until the local store has every commit from before the call, which makes a following read
+// linearizable. Concurrent callers share one request to the leader, sent after they all arrived.
+func (c *Committer) ReadIndex(ctx context.Context) error {
+	ctx, span := trace.Start(ctx, trace.Internal, "read consistently")
+	_, err := c.reads.Ask(ctx)
+	span.Done(err)
+	if errors.Is(err, context.DeadlineExceeded) && model.KindOf(err) == "" {
+		return model.Problemf(model.Unavailable, "read consistently: no answer in time: %w", err)
+	}
+	return err
+}
+
+// readLimit returns a timeout slightly shorter than the callers', so that the shared request fails first
+// and the callers get the cause of the delay, not a bare timeout.
+func (c *Committer) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
+
+// catchUp gets the leader's commit index and waits until the store has applied it.
+func (c *Committer) catchUp() (committed position, err error) {
+	var by string
+	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
+	defer cancel()
+	err = c.Router.Read(ctx, "read consistently", func(ctx context.Context, leader string) (err error) {
+		by = leader
+		committed, err = c.committedBy(ctx, leader)
+		return err
+	})
+	if c.Router.Life.Err() != nil {
+		return committed, model.Problemf(model.Unavailable, "read consistently: this member is stopping")
+	}
+	if err != nil {
+		return committed, err
+	}
+	if err := c.Raft.AwaitIndex(ctx, consensus.Word{Leader: by, Term: committed.Term, Index: committed.Index}); err != nil {
+		return committed, model.Problemf(model.Unavailable, "read consistently: this member lags behind: %w", err)
+	}
+	return committed, nil
+}
+
+// committedBy asks the presumed leader for its commit index.
+func (c *Committer) committedBy(ctx context.Context, leader string) (committed position, err error) {
+	if leader == c.Self {
+		return c.leading.Ask(ctx)
+	}
+	err = c.Calls.Call(ctx, leader, pathReadIndex, readIndexRequest{Learns: true}, &committed)
+	return committed, err
+}
+
+// position is an index of the log.
+type position struct {
+	Index uint64 `json:"index"`
+	Term  uint64 `json:"term,omitempty"` // the entry's term; older builds omit it
+}
+
+// readIndexRequest asks the leader for its commit index.
+type readIndexRequest struct {
+	Learns bool `json:"learns,omitempty"` // true if the caller passes the response to its Raft; older builds wait for the next append instead
+}
+
+func (c *Committer) answerReadIndex(ctx context.Context, peer string, body []byte) (any, error) {
+	var q readIndexRequest
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, model.Problemf(model.Malformed, "decode the read-index request: %w", err)
+	}
+	committed, err := c.leading.Ask(ctx)
+	c.Raft.Hurry(peer)
+	if peer != c.Self && !q.Learns {
+		c.Raft.Repeat()
+	}
+	return committed, err
+}
+
+// readHere returns the commit index after confirming that this member was the leader when it read it.
+//
+// raft.VerifyLeader is not enough. It counts heartbeat responses that were already in flight (notifyAll in
+// raft's replication.go), and a leader that was suspended finds such responses in its sockets. So the voters
+// are asked for their terms. Electing a new leader requires a majority to store a later term first. If a
+// majority that was asked after the read began knows no later term, no other leader had been elected or had
+// committed anything.
+//
+// Reads can share a round only if they all began before the voters were asked. A read that arrives during a
+// round waits for the next. Otherwise a suspended leader could give it a stale index.
+func (c *Committer) readHere() (position, error) {
+	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
+	defer cancel()
+	term, leading := c.Raft.LeadingTerm()
+	if !leading {
+		return position{}, c.Raft.NotLeader()
+	}
+	index := c.Raft.CommitIndex()
+	if err := c.Health.Confirm(ctx, term); err != nil {
+		return position{}, err
+	}
+	return position{Index: index, Term: term}, nil // a leader has committed a barrier, so the entry at its commit index is from its own term
+}
+
+// AwaitMember waits until another member has applied everything committed so far.
+func (c *Committer) AwaitMember(ctx context.Context, id string) error {
+	c.Raft.Hurry(id)
+	return c.Calls.Call(ctx, id, pathAwait, position{Index: c.Raft.CommitIndex()}, nil)
+}
+
+func (c *Committer) answerAwait(ctx context.Context, _ string, body []byte) (any, error) {
+	var r position
+	if err := json.Unmarshal(body, &r); err != nil {
+		return nil, model.Problemf(model.Malformed, "read the index to wait for: %w", err)
+	}
+	return struct{}{}, c.Raft.AwaitIndex(ctx, consensus.Word{Index: r.Index})
+}

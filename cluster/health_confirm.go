@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/theseusd/theseus/cluster/port"
+)
+
+// Confirm returns nil once a majority of the voters, including this member, reports no term later than
+// term. It uses only requests sent after the call began.
+func (h *Health) Confirm(ctx context.Context, term uint64) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	voters := h.Raft.Voters()
+	heard := make(chan uint64, len(voters)) // a voter's term; zero for no answer
+	for _, voter := range voters {
+		if voter == h.Self.ID {
+			heard <- h.Raft.Term()
+			continue
+		}
+		go func() {
+			t, _ := h.terms.of(voter, h.askTerm).Ask(ctx)
+			heard <- t
+		}()
+	}
+	yes := 0
+	for range voters {
+		switch t := <-heard; {
+		case t > term:
+			return h.Raft.NotLeader()
+		case t > 0:
+			yes++
+		}
+		if yes > len(voters)/2 {
+			return nil
+		}
+	}
+	return &port.NotLeaderError{Cause: errors.New("it cannot reach a majority")}
+}
+
+// askTerm returns a voter's current term. It is not cancelled when the answer is no longer needed: net/http
+// would close the connection, and the next call would need a new handshake.
+func (h *Health) askTerm(voter string) (uint64, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), busyLimit)
+	defer cancel()
+	p, err := h.Ask(ctx, voter)
+	return p.Term, err
+}
+
+// terms batches the term requests to each voter.
+type terms struct {
+	mu  sync.Mutex
+	all map[string]*Rounds[uint64] // by the voter's id
+}
+
+func (t *terms) of(voter string, ask func(string) (uint64, error)) *Rounds[uint64] {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.all == nil {
+		t.all = map[string]*Rounds[uint64]{}
+	}
+	if t.all[voter] == nil {
+		t.all[voter] = RoundsOf(func() (uint64, error) { return ask(voter) })
+	}
+	return t.all[voter]
+}

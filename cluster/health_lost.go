@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/model"
+)
+
+// pathLost is the call that asks a member whether the leader responds to it.
+const pathLost = "/leader-lost"
+
+const (
+	// answerLimit is how long a leader that sends no heartbeats may take to answer a ping.
+	answerLimit = 150 * time.Millisecond
+	// lostLimit is the timeout for the voters' answers. lostGrace is the shorter timeout that applies once a
+	// majority has reported the leader as unresponsive.
+	lostLimit = time.Second
+	lostGrace = answerLimit + 50*time.Millisecond
+	// lostRetryDelay is the pause between rounds of requests.
+	lostRetryDelay = 50 * time.Millisecond
+)
+
+// lostRequest names the leader to check.
+type lostRequest struct {
+	Leader string `json:"leader"`
+}
+
+// lostAnswer reports whether a member finds the leader unresponsive, and where that member's log ends. Term
+// and Index are zero if the member cannot become leader.
+type lostAnswer struct {
+	Lost  bool   `json:"lost"`
+	Term  uint64 `json:"term,omitempty"`
+	Index uint64 `json:"index,omitempty"`
+	id    string
+}
+
+// watchSilence replaces an unresponsive leader. Raft alone would take one to three seconds.
+func (h *Health) watchSilence(ctx context.Context) {
+	for {
+		select {
+		case <-h.Raft.Contact.Missing():
+		case <-ctx.Done():
+			return
+		}
+		for changed := h.Raft.Leadership(); h.replaceLeader(ctx); {
+			select {
+			case <-changed:
+				changed = h.Raft.Leadership()
+			case <-time.After(lostRetryDelay):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+// replaceLeader asks all voters whether the leader responds to them. If a majority says no, the voter with
+// the most up-to-date log starts an election. All voters choose the same candidate, so they do not compete.
+// The result is true if the leader is still unresponsive and the check should be repeated.
+func (h *Health) replaceLeader(ctx context.Context) (again bool) {
+	leader, known := h.Raft.Leader()
+	self, there := h.Raft.Server(h.Self.ID)
+	if !known || leader == h.Self.ID || !there || !self.Voter {
+		return false
+	}
+	answers := h.pollVoters(ctx, leader)
+	best, agreed := lostAnswer{}, 0
+	for _, a := range answers {
+		if !a.Lost {
+			continue
+		}
+		agreed++
+		if a.betterCandidate(best) {
+			best = a
+		}
+	}
+	if !answers[h.Self.ID].Lost {
+		h.Raft.Contact.Wait()
+		return false
+	}
+	if now, _ := h.Raft.Leader(); agreed <= len(h.Raft.Voters())/2 || best.id != h.Self.ID || now != leader {
+		return true
+	}
+	h.Log.Warn("a majority cannot reach the leader; this member starts an election", "leader", leader)
+	if err := h.Raft.HaveElected(self); err != nil {
+		h.Log.Warn("could not start an election", "error", err)
+	}
+	return true
+}
+
+// betterCandidate reports whether a is a better candidate than b, by last term, last index and then ID.
+func (a lostAnswer) betterCandidate(b lostAnswer) bool {
+	return a.Index > 0 && cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index), cmp.Compare(a.id, b.id)) > 0
+}
+
+// pollVoters asks all voters except the leader in parallel, including this member. A voter whose older build
+// lacks the call counts as still in contact with the leader.
+func (h *Health) pollVoters(ctx context.Context, leader string) map[string]lostAnswer {
+	ctx, cancel := context.WithTimeout(ctx, lostLimit)
+	defer cancel()
+	voters, queried := h.Raft.Voters(), 0
+	heard := make(chan lostAnswer, len(voters))
+	for _, voter := range voters {
+		if voter == leader {
+			continue
+		}
+		queried++
+		go func() {
+			var a lostAnswer
+			if h.Calls.Call(ctx, voter, pathLost, lostRequest{Leader: leader}, &a) != nil {
+				a = lostAnswer{}
+			}
+			a.id = voter
+			heard <- a
+		}()
+	}
+	answers, agreed, grace := map[string]lostAnswer{}, 0, time.After(lostGrace)
+	for len(answers) < queried {
+		select {
+		case a := <-heard:
+			answers[a.id] = a
+			if a.Lost {
+				agreed++
+			}
+		case <-grace:
+			grace = nil
+		}
+		if grace == nil && agreed > len(voters)/2 {
+			break // the remaining voters may be down too
+		}
+	}
+	return answers
+}
+
+func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any, error) {
+	var q lostRequest
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, model.Problemf(model.Malformed, "decode the leader check: %w", err)
+	}
+	var a lostAnswer
+	if now, known := h.Raft.Leader(); !known || now != q.Leader || now == h.Self.ID || !h.lost(ctx, now, peer == h.Self.ID) {
+		return a, nil
+	}
+	if peer != h.Self.ID {
+		h.Raft.Contact.Suspect() // this member may be the best candidate
+	}
+	a.Lost = true
+	if h.Raft.Disk.Failure() == nil && !h.Raft.Disk.Voteless() && h.Store.Fault() == nil {
+		a.Term, a.Index = h.Raft.Engine.Last()
+	}
+	return a, nil
+}
+
+// lost reports whether the leader is unresponsive. After a recent heartbeat, only a refused connection
+// counts, which means that the process has exited. If ping is set, a silent leader is pinged first. ping is
+// false when another member asks, because that member has already pinged the leader.
+func (h *Health) lost(ctx context.Context, leader string, ping bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	if h.Raft.Contact.Silence() < consensus.SilentAfter+h.Raft.Grace()-lostRetryDelay {
+		return h.Calls.Refuses(ctx, leader)
+	}
+	if !ping {
+		return true
+	}
+	p, err := h.Ask(ctx, leader)
+	return err != nil || !p.Leading
+}

@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// TellAddress updates this member's address in the configuration if it has changed. Until then the others
+// cannot reach this member. TellAddress retries until it succeeds or ctx is done.
+func (ms *Members) TellAddress(ctx context.Context) {
+	logged := ""
+	for ctx.Err() == nil {
+		s, there := ms.Raft.Server(ms.Self.ID)
+		if !there || s.Address == ms.Self.Raft {
+			return
+		}
+		err := ms.askToMove(ctx)
+		if err == nil {
+			ms.Log.Info("the address of this member has changed, and the cluster has recorded it", "from", s.Address, "to", ms.Self.Raft)
+			return
+		}
+		if text := err.Error(); text != logged && ctx.Err() == nil && !ms.Health.Removed() {
+			ms.Log.Error("the address of this member has changed, and the other members still use the previous one; trying again. "+
+				"If the address should not have changed, set --advertise to the previous host", "from", s.Address, "to", ms.Self.Raft, "error", err)
+			logged = text
+		}
+		sleep.For(ctx, joinPause)
+	}
+}
+
+// moveLimit is the timeout for the request to one member, including the time that member needs to find the
+// leader.
+const moveLimit = 30 * time.Second
+
+// askToMove sends the new address to the leader, through any member.
+func (ms *Members) askToMove(ctx context.Context) error {
+	if ms.Raft.Leading() {
+		return ms.move(ctx, ms.Self)
+	}
+	self := ms.Self
+	if record, err := ms.recordOf(self.ID); err == nil && record.Observer {
+		self.Observer = true // the settings tell the role only at the first start, and the leader would add a vote
+	}
+	err := errors.New("no member to ask")
+	for _, s := range ms.Raft.Servers() {
+		if s.ID == ms.Self.ID {
+			continue
+		}
+		ask, cancel := context.WithTimeout(ctx, moveLimit)
+		err = ms.Calls.Call(ask, s.ID, pathJoin, self, nil)
+		cancel()
+		if err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// move changes a member's address. It runs on the leader. The member set stays the same, so this is allowed
+// during an upgrade.
+func (ms *Members) move(ctx context.Context, m model.Member) error {
+	s, there := ms.Raft.Server(m.ID)
+	if !there || s.Address == m.Raft {
+		return nil
+	}
+	if err := ms.Store.View(func(v *fsm.View) error { return checkUnique(v, m, "") }); err != nil {
+		return err
+	}
+	s.Address = m.Raft
+	return ms.Raft.Add(ctx, fmt.Sprintf("change the address of %s to %s", m.Name, m.Raft), s)
+}

@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	// JoinLimit is the timeout for a join, from enrolment to getting a vote.
+	JoinLimit = 10 * time.Minute
+	joinPause = 500 * time.Millisecond
+)
+
+// Newcomer is an enrolled member that has not been added yet.
+type Newcomer struct {
+	Self  model.Member
+	Disk  *consensus.Disk
+	Calls *port.Calls
+	Log   *slog.Logger
+
+	// MaxVoters, unless it is 0, makes this member an observer if the cluster has so many voters already.
+	MaxVoters int
+}
+
+// Join asks the peers to add this member, and waits until it is added.
+func (n Newcomer) Join(ctx context.Context, peers []pki.JoinPeer) error {
+	for _, p := range peers {
+		n.Calls.Introduce(p.ID, p.Raft)
+		n.Calls.Vouch(p.ID, p.Key)
+	}
+	if err := n.ask(ctx, peers, n.giveUpVote); err != nil {
+		return err
+	}
+	n.Disk.Admit()
+	return n.ask(ctx, peers, n.askToJoin)
+}
+
+// ask tries the peers in turn until one succeeds or gives a final refusal.
+func (n Newcomer) ask(ctx context.Context, peers []pki.JoinPeer, question func(ctx context.Context, peer string) error) error {
+	none := errors.New("no member to ask")
+	last := none
+	for {
+		for _, p := range peers {
+			if p.ID == n.Self.ID {
+				continue
+			}
+			err := question(ctx, p.ID)
+			if err == nil || pki.JoinRefused(err) {
+				return err
+			}
+			n.Log.Warn("a join request failed", "member", p.ID, "error", err)
+			if last == none || ctx.Err() == nil { // keep the earlier error instead of a cancellation
+				last = err
+			}
+			if !errors.As(err, new(*port.UnreachableError)) {
+				n.learnLeader(ctx, p.ID)
+			}
+		}
+		if !sleep.For(ctx, joinPause) {
+			return model.Problemf(model.Unavailable, "join: this member was not added to the cluster in time: %w", last)
+		}
+	}
+}
+
+// pathLeader asks a member for the ID and the public key of its leader.
+const pathLeader = "/leader"
+
+// learnLeader trusts the leader that a peer names. That leader may have joined after this member's enrolment, and could
+// not add it otherwise.
+func (n Newcomer) learnLeader(ctx context.Context, peer string) {
+	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	defer cancel()
+	var leader pki.JoinPeer
+	// Ignore an error: the join is retried, and older builds do not know the call.
+	if n.Calls.Call(ctx, peer, pathLeader, struct{}{}, &leader) == nil && leader.Key != "" {
+		n.Calls.Vouch(leader.ID, leader.Key)
+	}
+}
+
+func (ms *Members) answerLeader(context.Context, string, []byte) (any, error) {
+	p := ms.Health.Pong()
+	return pki.JoinPeer{ID: p.Leader, Key: p.Key}, nil
+}
+
+// giveUpVote asks the leader, through peer, to remove this member's vote. Older builds do not know the call,
+// which is not an error.
+func (n Newcomer) giveUpVote(ctx context.Context, peer string) error {
+	err := n.Calls.Call(ctx, peer, pathDemote, memberRequest{Member: n.Self.ID}, nil)
+	if kind := model.KindOf(err); kind == model.NotFound || kind == model.Forbidden {
+		return nil
+	}
+	return err
+}
+
+func (n Newcomer) askToJoin(ctx context.Context, peer string) error {
+	return application{Member: n.Self, MaxVoters: n.MaxVoters}.send(ctx, n.Calls, peer, pathJoin)
+}

@@ -1,0 +1,71 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/host/disk"
+	"github.com/theseusd/theseus/host/records"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// TrustedKeys returns a service's keys after applying the stored and the offered key lists. changed is true if an
+// offered list made a difference.
+func TrustedKeys(s records.Service, a records.Adoption, offered []model.KeyList) (p staging.PinnedKeys, changed bool, err error) {
+	stored, err := disk.ReadOptional[[]model.KeyList](s.File(records.KeyListsFile))
+	if err != nil {
+		return p, false, err
+	}
+	p, err = staging.PinKeys(a.Keys, a.OwnKeys, slices.Concat(stored, offered))
+	return p, !slices.Equal(p.Lists, stored), err
+}
+
+// follow is like keys, and also stores the lists, so that a caller cannot undo a revocation by omitting its
+// list. It needs the install lock.
+func follow(s records.Service, a records.Adoption, offered []model.KeyList) (staging.PinnedKeys, error) {
+	p, changed, err := TrustedKeys(s, a, offered)
+	if err == nil && changed {
+		err = disk.WriteJSON(s.File(records.KeyListsFile), p.Lists)
+	}
+	return p, err
+}
+
+// verify returns an error unless a package is signed with one of a service's keys. If the service has no
+// pinned keys, the function unpinned supplies them; it may be nil.
+func verify(s records.Service, a records.Adoption, o Offer, unpinned func() (staging.Trust, error)) (facts staging.Facts, err error) {
+	if len(a.Keys) == 0 {
+		if unpinned == nil {
+			return facts, host.Refused("%s", s.NoKeys())
+		}
+		trust, err := unpinned()
+		if err != nil {
+			return facts, err
+		}
+		return o.Proof.Verify(trust)
+	}
+	p, err := follow(s, a, o.Lists)
+	if err != nil {
+		return facts, err
+	}
+	if facts, err = p.Verify(o.Proof); err != nil {
+		err = host.Refused("%s accepts only packages that are signed with the keys of its adoption or their successors (`theseus service adopt PACKAGE --trusted-key K.pub` changes them): %v", s.Name, err)
+	}
+	return facts, err
+}
+
+// FollowKeys applies the cluster's key lists to a service.
+func FollowKeys(ctx context.Context, l records.Local, name string, lists []model.KeyList) error {
+	s := l.Service(name)
+	unlock, err := s.LockInstall(ctx, records.InstallWait)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	a, err := s.ReadFinished()
+	if err == nil {
+		_, err = follow(s, a, lists)
+	}
+	return err
+}

@@ -1,0 +1,143 @@
+// Package agent carries out this host's part in a run: the gate, the drain, the hand-over, the work and the
+// probation of its turn. It knows no kind of run, and asks the Kind that is registered for one.
+//
+// Commands may take minutes, so each effect runs as a Task beside the main loop. A task ends in a command for
+// the log, which the loop proposes. The record and a small journal on the host's disk let the next process
+// resume a turn at any step.
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Executor implements drive.Subject for the registered kinds.
+type Executor struct {
+	*local.Config
+	Monitor *Monitor
+	kinds   map[string]Kind // by spec.Kind.ID
+
+	// Used by the main loop only.
+	tasks     map[lane]*Task
+	onceTasks map[string]*Task // by onceCommand.key
+	clock     rollout.Clock    // measures how long the task has been waiting
+	clockRun  string           // the run that clock belongs to
+
+	// waitingTurn is the TurnKey of the last turn that could not begin, and waitingSince its first try.
+	waitingTurn  string
+	waitingSince time.Time
+
+	hostBusy chan struct{} // holds a value while WithOutage or TidyHost runs
+
+	mu         sync.Mutex // guards the fields below
+	prepared   string     // the TurnKey of the turn that this member is ready for
+	cleared    time.Time  // when a survey last allowed this host to stop its instance
+	clearedFor Scope      // the services that this survey covered
+}
+
+// NewExecutor returns an Executor that answers other members. kinds is keyed by spec.Kind.ID.
+func NewExecutor(c *local.Config, mon *Monitor, kinds map[string]Kind) *Executor {
+	e := &Executor{Config: c, Monitor: mon, kinds: kinds,
+		tasks: map[lane]*Task{}, onceTasks: map[string]*Task{}, hostBusy: make(chan struct{}, 1)}
+	local.Handle(c.Cluster, pathOnce, e.answerOnce)
+	local.Handle(c.Cluster, pathHandBack, e.answerHandBack)
+	local.Handle(c.Cluster, pathStepAside, e.answerStepAside)
+	return e
+}
+
+// KindOf returns the Kind of a run. For a kind that is not registered it returns one that refuses the start.
+func (e *Executor) KindOf(up *model.Upgrade) Kind {
+	if k := e.kinds[kind.Of(up).ID]; k != nil {
+		return k
+	}
+	return unregistered{}
+}
+
+// Findings asks the Kind of the run in p, within the time for which an operator waits.
+func (e *Executor) Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
+	ctx, cancel := context.WithTimeout(ctx, QuestionLimit)
+	defer cancel()
+	found := e.KindOf(p.Upgrade).Findings(ctx, p, o)
+	if kind.Of(p.Upgrade).TakesHost {
+		found = append(found, e.wholeHostFindings(ctx, p, o)...)
+	}
+	return found
+}
+
+// Prepared implements drive.Subject.
+func (e *Executor) Prepared(up *model.Upgrade) int {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.HasTurn(up) && e.prepared == e.TurnKey(up) {
+		return up.TurnOf(e.Self.ID).Attempt
+	}
+	return 0
+}
+
+// Do implements drive.Subject.
+func (e *Executor) Do(ctx context.Context, p ledger.Picture, action rollout.Action) error {
+	k := e.KindOf(p.Upgrade)
+	work := k.Work(action.Do)
+	if turnSteps[action.Do] != nil {
+		work = k.TakeTurn
+	}
+	if work == nil {
+		return fmt.Errorf("perform the action %q for a service or host: %w", action.Do, drive.ErrNoEffect)
+	}
+	if action.Do == rollout.Recheck || action.Do == rollout.Confirm {
+		return e.review(ctx, p, action.Do, work)
+	}
+	if busy := e.TurnRun(p); busy != nil && busy.ID != p.Upgrade.ID && action.Do != rollout.WatchFirst {
+		return drive.ErrPending // a check would find the services stopped
+	}
+	t, err := e.run(ctx, p, action.Do, work)
+	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && kind.Dispatched(p.Upgrade) {
+		return e.yieldTurn(ctx, p.Upgrade, err)
+	}
+	if err != nil {
+		return err
+	}
+	if t.passedBeforeDamage() {
+		return e.retry(t)
+	}
+	return e.conclude(ctx, p, t)
+}
+
+// review is Do for the probes during the soak (the effect Recheck) and at its end (Confirm). Only a fresh verdict counts.
+func (e *Executor) review(ctx context.Context, p ledger.Picture, effect rollout.Effect, work Work) error {
+	t, err := e.run(ctx, p, effect, work)
+	if err != nil {
+		return err
+	}
+	if t.Outcome.Op == "" || time.Since(t.Ended) > AnswerAge {
+		return e.retry(t)
+	}
+	return e.conclude(ctx, p, t)
+}
+
+// Survey implements drive.Subject.
+func (e *Executor) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
+	t, err := e.run(ctx, p, rollout.Survey, func(ctx context.Context, t *Task) error {
+		t.survey = e.KindOf(p.Upgrade).Survey(ctx, t)
+		return nil
+	})
+	if err != nil {
+		return drive.Survey{}, err
+	}
+	stale := t.Used || time.Since(t.Ended) > AnswerAge
+	t.Used = true
+	if !stale {
+		return t.survey, nil
+	}
+	return drive.Survey{}, e.retry(t)
+}

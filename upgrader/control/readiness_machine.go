@@ -1,0 +1,77 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/preflight"
+)
+
+// pathMachine asks a member to run the preflight checks on its host.
+const pathMachine = "/upgrade/preflight"
+
+// PreflightQuestion carries an upgrade's requirements to a member. It is empty if nothing is staged.
+type PreflightQuestion struct {
+	Image   string `json:"image,omitempty"`   // for the member's platform
+	Archive string `json:"archive,omitempty"` // the package's digest
+	Size    int64  `json:"size,omitempty"`
+	Disk    int64  `json:"disk,omitempty"` // required by the package
+	Memory  int64  `json:"memory,omitempty"`
+}
+
+// PreflightAnswer holds a member's preflight findings, and when it received and answered the request.
+type PreflightAnswer struct {
+	Heard    time.Time       `json:"heard"` // by the member's wall clock
+	Said     time.Time       `json:"said"`
+	Findings []model.Finding `json:"findings"`
+}
+
+// PathReady asks a member whether it meets the prerequisites for an image. Every build supports it.
+const PathReady = "/upgrade/ready"
+
+// ReadyQuestion names an image for the member's platform.
+type ReadyQuestion struct {
+	Image string `json:"image"`
+}
+
+// AsksFor returns a package's requirements for every host. Those of a package of services are not among them,
+// because they apply only to the services' hosts.
+func AsksFor(a model.Archive) PreflightQuestion {
+	q := PreflightQuestion{Archive: a.Digest, Size: a.Size}
+	if a.Rules != nil && !a.OfServices() {
+		q.Disk, q.Memory = a.Rules.Disk, a.Rules.Memory
+	}
+	return q
+}
+
+func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, error) {
+	a := PreflightAnswer{Heard: preflight.Wall()}
+	var q PreflightQuestion
+	err := json.Unmarshal(in, &q)
+	if err != nil {
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
+	}
+	if a.Findings, err = c.Machine(ctx, q); err != nil {
+		return nil, err
+	}
+	a.Said = preflight.Wall()
+	return a, nil
+}
+
+// answerReady serves members of earlier builds, which do not call pathMachine.
+func (c *Checker) answerReady(ctx context.Context, in json.RawMessage) (any, error) {
+	var q ReadyQuestion
+	if err := json.Unmarshal(in, &q); err != nil {
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
+	}
+	found := []string{}
+	if q.Image == c.Self.Image {
+		return found, nil // already upgraded by hand, so nothing will change here
+	}
+	for _, w := range c.Prerequisites(ctx) {
+		found = append(found, c.Self.Name+": "+w)
+	}
+	return found, nil
+}

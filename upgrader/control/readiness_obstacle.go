@@ -1,0 +1,64 @@
+package control
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// All obstacles to an upgrade are gathered here: from the records (CheckAgainstRecords), from each host
+// (Config.Machine), and from the checks across members. Any of them can refuse an immediate or a scheduled
+// start. The check operation reports all of them, and the plan and stage operations use subsets. So if a
+// check passes, a start is accepted, and both use the same messages.
+
+// Extent selects how many checks are run.
+type Extent int
+
+const (
+	OnlyRecords Extent = iota // check only the records
+	Quickly                   // also ask the members, unless the records already refuse the start
+	Everything                // run all checks, even after a refusal
+)
+
+// Obstacles returns the effective options and the findings for a start of the staged upgrade with request o.
+// It changes nothing.
+func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error) {
+	options, found := CheckAgainstRecords(p, c.Cluster.Voters(), o)
+	if e != OnlyRecords && c.Restarting != nil && !InProgress(p) {
+		restart, err := c.Restarting()
+		if err != nil {
+			return options, nil, err
+		}
+		found = append(found, restart...)
+	}
+	if p.Upgrade != nil && rollout.OnlyMigrates(p.Upgrade) {
+		return options, found, nil
+	}
+	if e == OnlyRecords || InProgress(p) || e == Quickly && preflight.Refuse(found) != nil {
+		return options, found, nil
+	}
+	p = Inspectable(p)
+	more, err := c.Members(ctx, p, options)
+	if err != nil {
+		return options, nil, err
+	}
+	found = append(found, more...)
+	announced := slices.ContainsFunc(found, func(f model.Finding) bool { return f.Name == model.FindingOutage })
+	options.NoOutage = p.Upgrade != nil && outage.Possible(p.Upgrade) && !announced
+	switch {
+	case e == Everything:
+		found = append(found, c.Migrations(ctx, p, options)...)
+		if p.Upgrade != nil {
+			found = append(found, Undoable(p.Upgrade)...)
+			found = append(found, NoWayBack(p)...)
+		}
+	case preflight.Refuse(found) == nil: // try the migrations only if nothing else refuses the start
+		found = append(found, c.tryMigrations(ctx, p, options, runnableLimit).found...)
+	}
+	return options, found, nil
+}

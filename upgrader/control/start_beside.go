@@ -1,0 +1,102 @@
+package control
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+)
+
+// Admit checks a new run against the others on record. p.Upgrade is the new run. The returned Picture lacks the runs that
+// it replaces, and beside holds the IDs of the open runs that it may join.
+func Admit(p ledger.Picture, o StartRequest) (_ ledger.Picture, beside []string, err error) {
+	up := *p.Upgrade
+	var found []model.Finding
+	up.Options, found = o.resolve(p)
+	up.Members = RowsFor(p, up.Options)
+	if up.Options.Beside() && preflight.Refuse(found) != nil {
+		return p, nil, nil // the hosts are unknown; CheckAgainstRecords reports these findings
+	}
+	if p.Staging != nil && !up.Options.Beside() {
+		return p, nil, RefuseUnlessIdle(p)
+	}
+	if err := RefuseUnlessIdle(ledger.Picture{Release: p.Release}); err != nil {
+		return p, nil, err
+	}
+	p.Others = slices.DeleteFunc(slices.Clone(p.Others), func(old *model.Upgrade) bool { return fsm.Replaces(&up, old) })
+	for _, old := range p.Others {
+		if err := refuseBeside(p, &up, old); err != nil {
+			return p, nil, err
+		}
+		if !old.Completed {
+			beside = append(beside, old.ID)
+		}
+	}
+	if len(beside) >= fsm.RunLimit {
+		return p, nil, model.Problemf(model.Conflict, "%d runs are open, which is the limit: see `theseus run list`, and end one with `theseus run stop ID`",
+			len(beside))
+	}
+	return p, beside, nil
+}
+
+// admissionTries is how often Racing admits a run.
+const admissionTries = 4
+
+// Racing calls begin, which admits and proposes a run, again while other runs begin between those two steps.
+func Racing(begin func() (id string, err error)) (string, error) {
+	for range admissionTries {
+		if id, err := begin(); !errors.Is(err, fsm.ErrConflict) {
+			return id, err
+		}
+	}
+	return "", model.Problemf(model.Conflict,
+		"another run or a maintenance has begun meanwhile, or a member is catching up: see `theseus run list`, and try again")
+}
+
+// refuseBeside returns an error if the run old bars the start of up. Leases keep runs apart in any case; this keeps a
+// command from waiting, or from repeating work, unasked.
+func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
+	k := kind.Of(up)
+	sameWork := k.Work(up.Archive) == kind.Of(old).Work(old.Archive)
+	reserved := func(row model.Progress) bool { return lease.Reserves(old, row.ID) }
+	active := p.Active(old, time.Now())
+	var bars bool
+	switch {
+	case kind.Of(old).HasPackage && p.Estate().BeforeFirstTurn(old) && p.Held(old, time.Now()):
+	case p.Cluster.Level < fsm.EstateLevel, kind.Of(old).MovesCluster && old.Runs > 0:
+		bars = true
+	case kind.Of(old).Harmless(old):
+	case sameWork && old.Status() == "working" && len(differingOptions(up.Options, old.Options)) == 0:
+		bars = true
+	case up.Options.Beside():
+		bars = sameWork && active && fsm.ShareHosts(up, old)
+	case old.Phase == model.PhaseStaged: // debs are staged for a host that cannot patch without them
+		bars = k.Supersedes && kind.Of(old) == k
+	default:
+		haltsAll := old.Phase == model.PhaseFailed && !old.Options.Beside()
+		bars = active || haltsAll || slices.ContainsFunc(up.Members, reserved)
+	}
+	if !bars {
+		return nil
+	}
+	return RefuseUnlessIdle(ledger.Picture{Upgrade: old})
+}
+
+// checkBeside returns a finding for each run that bars a start with these options.
+func checkBeside(p ledger.Picture, o model.Options) (found []model.Finding) {
+	up := *p.Upgrade
+	for _, old := range p.Others {
+		up.Options = o
+		up.Members = RowsFor(p, o)
+		if err := refuseBeside(p, &up, old); err != nil {
+			found = append(found, preflight.Hard(preflight.UnderWay, err.Error(), ""))
+		}
+	}
+	return found
+}

@@ -1,0 +1,20 @@
+package control
+
+import (
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Rows returns the member rows for a new run, keeping the previous run's results. The IDs in
+// exclude get excluded rows.
+func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Progress {
+	return rollout.RowsOf(before, p.Members, p.Origin, exclude, ledger.Stamp())
+}
+
+// RowsFor returns the rows for a start of p's run with these options.
+func RowsFor(p ledger.Picture, o model.Options) []model.Progress {
+	up := *p.Upgrade
+	up.Options = o
+	return Rows(p, &up, o.Exclude)
+}

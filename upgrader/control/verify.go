@@ -1,0 +1,84 @@
+package control
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+// The code in verify*.go checks every member of a cluster at rest: its version and image, a write and a
+// read through it, and its records. Operators run it after an upgrade or at any other time. It
+// writes only the canary record.
+
+// VerifyCluster is the cluster access that a Verifier needs.
+type VerifyCluster interface {
+	peer.Caller
+	// ReadIndex waits until the local records have every write committed before the call.
+	ReadIndex(ctx context.Context) error
+	// Unable returns the impaired members by id, each with a reason.
+	Unable() map[string]string
+}
+
+// VerifyCanary writes a test record through one member and reads it through others.
+type VerifyCanary interface {
+	Write(ctx context.Context, member string, c model.Canary) error
+	Read(ctx context.Context, member string) (model.Canary, error)
+}
+
+// VerifyConfig holds a Verifier's dependencies.
+type VerifyConfig struct {
+	Cluster  VerifyCluster
+	Records  ledger.Records
+	Canary   VerifyCanary
+	Comparer ReadinessComparer
+	Services VerifyServices // nil skips the services
+	Hosts    VerifyHosts    // nil skips the hosts
+}
+
+// Verifier verifies clusters.
+type Verifier struct{ VerifyConfig }
+
+// PathStanding asks a member for its version and health.
+const PathStanding = "/upgrade/standing"
+
+// Standing is the response to PathStanding. A member of an older build reports only its health.
+type Standing struct {
+	peer.Health
+	Version string `json:"version"`
+	Lost    string `json:"lost"` // capabilities that the previous binary has and the running one lacks
+}
+
+// Verify reports every member, including observers, that runs an unexpected version or fails a write and a
+// read. It also probes every adopted service. It changes only the canary record.
+func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
+	if err := v.Cluster.ReadIndex(ctx); err != nil {
+		return model.VerifyReport{}, err
+	}
+	p, err := (ledger.Ledger{Records: v.Records}).Look()
+	if err != nil {
+		return model.VerifyReport{}, err
+	}
+	if up := p.Record(); up != nil && up.Status() == "working" && !spec.Baking(up) {
+		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.StatusHint)
+	}
+	own := p.Daemon()
+	// A service's run is left out, but its halted outage explains the instances that are held.
+	own.ServiceData.Outages = slices.DeleteFunc(p.Outages(), func(o model.Outage) bool { return !o.Halted })
+	on := newVerification(v, own)
+	on.askAll(ctx)
+	on.probeAll(ctx)
+	on.compareRecords(ctx)
+	if err := on.verifyServices(ctx, p.Upgrade); err != nil {
+		return model.VerifyReport{}, err
+	}
+	if err := on.addIssues(); err != nil {
+		return model.VerifyReport{}, err
+	}
+	return on.done(), nil
+}

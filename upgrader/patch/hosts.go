@@ -1,0 +1,128 @@
+// Package patch handles operators' requests about hosts: the list, patches and reboots, maintenance, schedules,
+// blackouts, alerts and approvals. The packages below it do the work on each host.
+//
+// A schedule decides from present facts: the hosts' findings, the withheld and the proven versions, and the runs of
+// this window. Its catch-ups and searches are ordinary patches that withhold all other updates. The status, the
+// troubles and the metrics all show the one answer of facts.waits. The leader writes a source's alerts only when they
+// change, and a new leader grants nothing before it has asked itself.
+//
+// The code of a patch, by subject:
+//
+//	a schedule                 schedule_state.go, schedule_runs.go, schedule_search.go
+//	waits and calls            wait.go, wait_table.go
+//	objections to a turn       upgrader/rollout/host.go
+//	a turn, a bake             patching/turn.go, admit.go, bake.go, cut_off.go, trial.go
+//	undo                       patching/undo_rounds.go, host/undo
+//	suspects                   store/fsm/blame.go
+//	several open patches       host/patch/runs.go, host/pkgmgr/overtaken.go
+//	the late stop              host/patch/late_stop.go, host/installer/shield.go
+//	the code that is affected  host/instance, host/patch/footprint.go
+package patch
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/patch/turn"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// Cluster is the Service's interface to the cluster.
+type Cluster interface {
+	ledger.Proposer
+	ReadIndex(ctx context.Context) error
+	Leading() bool
+	Voters() []string
+}
+
+// Agents asks the members about their hosts.
+type Agents interface {
+	Statuses(ctx context.Context, members map[string]model.Member) map[string]turn.InventoryStatus
+	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]turn.InventoryStatus
+	CollectReports(ctx context.Context, members map[string]model.Member)
+	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
+	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]turn.PackageAnswer
+	Tests(ctx context.Context, members map[string]model.Member) map[string]turn.Tests
+	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
+	PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange
+}
+
+// Service is safe for concurrent use.
+type Service struct {
+	Records ledger.Records
+	Cluster Cluster
+	Checker control.DraftChecker
+	Agents  Agents
+	// Restarting returns a finding while a rolling restart of the members runs.
+	Restarting func() ([]model.Finding, error)
+	// Prometheus is Firing.
+	Prometheus func(ctx context.Context, s model.AlertServer, query string) ([]string, error)
+	// PrometheusUptime is SourceUptime.
+	PrometheusUptime func(context.Context, model.AlertServer) (_ time.Duration, known bool)
+	// PrometheusReach is ExamineQuery.
+	PrometheusReach func(ctx context.Context, s model.AlertServer, query string) QueryReach
+	// PrometheusBacking is SurveyBacking.
+	PrometheusBacking func(ctx context.Context, s model.AlertServer, query string) (Backing, error)
+	Peers             peer.Caller
+	Log               *slog.Logger
+
+	proofs   proofCache
+	silences silences
+	surveys  surveys
+	reaches  reaches
+}
+
+func (s *Service) ledger() ledger.Ledger {
+	return ledger.Ledger{Records: s.Records, Proposer: s.Cluster}
+}
+
+// look reads the records. It fails if the cluster's protocol level is too low for patches, reboots and
+// maintenance.
+func (s *Service) look() (ledger.Picture, error) {
+	p, err := s.ledger().Look()
+	if err == nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
+		err = model.Problemf(model.Refused, "the cluster is at protocol level %d, which has no patches, reboots or maintenance: complete an upgrade of every member to this release", p.Cluster.Level)
+	}
+	return p, err
+}
+
+// tooNew refuses a part of a request that needs fsm.WholeHostLevel.
+func tooNew(part string, cluster model.Cluster) error {
+	return model.Problemf(model.Refused, "%s needs protocol level %d, and the cluster is at level %d: "+
+		"leave it out, or complete an upgrade of every member to this release", part, fsm.WholeHostLevel, cluster.Level)
+}
+
+// lookAt is like look, and also finds a host by its member's name or ID.
+func (s *Service) lookAt(name string) (p ledger.Picture, m model.Member, err error) {
+	if p, err = s.look(); err == nil {
+		m, err = find(p, name)
+	}
+	return p, m, err
+}
+
+func find(p ledger.Picture, name string) (model.Member, error) {
+	m, known := p.Named(name)
+	if !known {
+		return m, model.Problemf(model.NotFound, "there is no host %.64q: `theseus host list` names the hosts", name).About("hosts", name)
+	}
+	return m, nil
+}
+
+// findAll resolves the names or IDs of hosts to sorted member IDs.
+func findAll(p ledger.Picture, names []string) (ids []string, err error) {
+	for _, name := range names {
+		m, err := find(p, name)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, m.ID)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(ids))), nil
+}

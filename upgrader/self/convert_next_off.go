@@ -1,0 +1,12 @@
+//go:build !era
+
+package self
+
+import (
+	"context"
+
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// mark does nothing without the era tag; see next_era.go.
+func (c *Converter) mark(context.Context, ledger.Picture) (bool, error) { return false, nil }

@@ -1,0 +1,47 @@
+package service
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/upgrader/agent/step"
+)
+
+// A new version may pass its own probes and still break another adopted service on the same host (a
+// neighbour), such as an application behind it. A turn therefore also watches the neighbours that were
+// healthy before the service was stopped.
+
+// noteNeighbours saves the healthy neighbours in the journal. It runs after the drain, which may make a
+// neighbour's probe fail.
+func (t *turn) noteNeighbours(ctx context.Context) error {
+	all, err := t.Host.Services(ctx)
+	if err != nil || len(all) < 2 || t.Upgrade.Turn.Back || service.AcceptsUnhealthy(t.Upgrade) {
+		return err
+	}
+	t.Journal.Neighbours = nil
+	for _, s := range all {
+		if s.Name == t.Build.Name {
+			continue
+		}
+		if r, err := t.Monitor.Probe(ctx, s.Name); err == nil && r.Healthy { // a probe error means that the service is no longer adopted
+			t.Journal.Neighbours = append(t.Journal.Neighbours, s.Name)
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return t.Save()
+}
+
+// checkNeighbours returns a failure if a saved neighbour does not serve now. An earlier crash is
+// ignored, because the restart of the upgraded service may have caused it.
+func (t *turn) checkNeighbours(ctx context.Context) (starting bool, err error) {
+	for _, name := range t.Journal.Neighbours {
+		if r, err := t.Monitor.Probe(ctx, name); err == nil && !r.Healthy && !r.Serves {
+			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name,
+				t.Build.Name, r.Reason))
+		}
+	}
+	return false, nil
+}

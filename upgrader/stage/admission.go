@@ -1,0 +1,179 @@
+package stage
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/archivefile"
+	"github.com/theseusd/theseus/store/blob"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// The code in admission*.go decides whether a package may be staged. It checks the package itself, the
+// members' versions, platforms and host resources, and the previous upgrade.
+
+// AdmissionRecords reads this member's records.
+type AdmissionRecords interface {
+	ledger.Records
+	// Changed returns a channel that is closed when the records change.
+	Changed() <-chan struct{}
+}
+
+// Members asks the members whether they can take a package.
+type Members interface {
+	// CanTake refuses a package that a member cannot take, for example for lack of space.
+	CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error
+}
+
+// AdmissionConfig holds a Admission's dependencies.
+type AdmissionConfig struct {
+	Records AdmissionRecords
+	Members Members
+	Trust   func() (staging.Trust, error) // the currently trusted keys
+	Limits  archivefile.Limits
+}
+
+// Admission admits packages. It is safe for concurrent use.
+type Admission struct{ AdmissionConfig }
+
+// NewAdmission returns a Admission.
+func NewAdmission(c AdmissionConfig) *Admission { return &Admission{c} }
+
+func (c *Admission) snapshot() (ledger.Picture, error) {
+	records := ledger.Ledger{Records: c.Records}
+	p, err := records.Look()
+	if err != nil {
+		return p, err
+	}
+	return records.WithPast(p, p.Above)
+}
+
+// Admit returns an error unless an upload may be staged: the package must be valid, suit each member's
+// version and platform, and the members must be available. The members in exclude are skipped.
+func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error) {
+	pkg, err := staging.OpenContext(ctx, spool, a.Size, c.Limits)
+	if err != nil {
+		return a, err
+	}
+	trust, err := c.Trust()
+	if err != nil {
+		return a, err
+	}
+	facts, err := pkg.Verify(ctx, trust)
+	if err != nil {
+		return a, err
+	}
+	p, err := c.snapshot()
+	if err != nil {
+		return a, err
+	}
+	if err := readableByAll(p, pkg.Folder()); err != nil {
+		return a, err
+	}
+	a = withFacts(a, facts)
+	if !a.OfServices() { // a service's data is its own record
+		a.Migrations = MigrationsFor(p, a)
+	}
+	p = p.Without(exclude...)
+	if err := checkCompatible(p, a); err != nil {
+		return a, err
+	}
+	if fsm.GateDebVersions(p.Cluster) != nil {
+		a.Services = service.WithoutDebs(a.Services)
+	}
+	return a, c.Members.CanTake(ctx, p, a)
+}
+
+// readableByAll refuses a package whose files are in a top-level folder if the members run different
+// versions. Each member reads the package itself, and earlier releases look for the files at its root.
+func readableByAll(p ledger.Picture, folder string) error {
+	versions := map[string]bool{}
+	for _, m := range p.Members {
+		versions[m.Version] = true
+	}
+	if folder == "" || len(versions) < 2 {
+		return nil
+	}
+	return model.Problemf(model.Refused, "the files of the package are in the folder %s, which earlier releases cannot read, and the members run different versions (%s): pack the files without the folder, or stage the package as it was built",
+		folder, strings.Join(slices.Sorted(maps.Keys(versions)), ", "))
+}
+
+// withFacts returns a copy of the archive record a, with the details from its verified package.
+func withFacts(a model.Archive, facts staging.Facts) model.Archive {
+	a.Version, a.Images, a.CLIs = facts.Version, facts.Images, facts.CLIs
+	a.Rules, a.Migrations = facts.Rules, facts.Migrations
+	a.Service, a.Services = facts.Service, facts.Services
+	if len(facts.Debs) > 0 {
+		a.Hosts = &model.HostRun{Patch: true, Offline: true, Reboot: model.RebootIfNeeded}
+	}
+	return a
+}
+
+// checkCompatible refuses a package that the members may not be upgraded to.
+func checkCompatible(p ledger.Picture, a model.Archive) error {
+	if a.Hosts != nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
+		return model.Problemf(model.Refused, "this is a package of debs, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", p.Cluster.Level)
+	}
+	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
+		return model.Problemf(model.Refused, "%s is a package of services, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
+	}
+	for _, b := range a.Services {
+		if (manifest.WideVersion(b.Version, b.From) || manifest.WideVersion(a.Version, "")) && fsm.GateDebVersions(p.Cluster) != nil {
+			return model.Problemf(model.Refused, "the package of %s has a \"version\" or \"from\" value that protocol level %d of this cluster cannot read: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
+		}
+	}
+	if a.OfServices() && len(a.Migrations) > 0 && p.Cluster.Level < fsm.WayBackLevel {
+		return model.Problemf(model.Refused, "the package of %s has migrations, which this cluster's protocol "+
+			"level %d does not support: first complete an upgrade of theseusd to this release",
+			a.Title(), p.Cluster.Level)
+	}
+	if err := fsm.GateCommands(a.Services, p.Cluster); err != nil {
+		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)
+	}
+	if err := fsm.GateRequirements(a, p.Cluster); err != nil {
+		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)
+	}
+	if reasons := Refusals(p, a); len(reasons) > 0 {
+		return &model.Problem{Kind: model.Refused, Messages: reasons}
+	}
+	if err := checkOrderKnown(p, a); err != nil {
+		return err
+	}
+	if a.Rules != nil && len(a.Rules.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
+		return model.Problemf(model.Refused, "the package of %s uses \"requires.migrations\", which this "+
+			"cluster's protocol level %d does not support: build the package without it, "+
+			"or first complete an upgrade of theseusd to this release", a.Version, p.Cluster.Level)
+	}
+	for _, m := range a.Migrations {
+		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {
+			return model.Problemf(model.Refused, "migration %s of the package of %s uses \"stall\" or \"undo\", which this cluster's protocol level %d does not support: build the package without them, or first complete an upgrade that has no such migration",
+				m.Name, a.Version, p.Cluster.Level)
+		}
+	}
+	return nil
+}
+
+// checkOrderKnown refuses a step between two versions of a service that the members of the cluster's protocol level
+// would take for a step back.
+func checkOrderKnown(p ledger.Picture, a model.Archive) error {
+	if p.Cluster.Level >= fsm.WayBackLevel {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
+		for _, in := range p.Members[id].Services {
+			if b := a.Build(in.Service); b != nil && manifest.Reordered(b.Version, in.Version) {
+				return model.Problemf(model.Refused, "this cluster's protocol level %d does not know that "+
+					"%s %s may follow %s: first complete an upgrade of theseusd to this release",
+					p.Cluster.Level, b.Name, b.Version, in.Version)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,287 @@
+package stage
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/store/blob"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// The code in upload*.go takes a package from a client to every member. A Receiver spools the upload, has
+// it admitted before any byte is replicated, sends it through the log, and waits for every member
+// to attest its copy. An interrupted upload can be resumed through any member. Package store/blob
+// stores the bytes.
+
+// UploadRecords gives access to this member's records and packages.
+type UploadRecords interface {
+	ledger.Records
+	// Changed returns a channel that is closed when the records change.
+	Changed() <-chan struct{}
+	Archive(digest string) (*blob.Archive, error)
+	Uploads() *blob.Uploads
+}
+
+// UploadCluster is the Receiver's interface to the cluster.
+type UploadCluster interface {
+	ledger.Proposer
+	// ProposeChunk commits a chunk of a package.
+	ProposeChunk(ctx context.Context, c fsm.Chunk) error
+	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
+	Unable() map[string]string
+}
+
+// Peers makes and serves calls over the member port.
+type Peers interface {
+	Call(ctx context.Context, member, path string, in, out any) error
+	// Fetch is like Call for a response that is streamed. The caller closes the body.
+	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
+	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
+	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
+}
+
+// UploadConfig holds a Receiver's dependencies.
+type UploadConfig struct {
+	Self    model.Member
+	Records UploadRecords
+	Cluster UploadCluster
+	Peers   Peers
+	Limit   int64 // maximum package size in bytes
+
+	// Admit decides whether a package may be staged on all members except those in exclude. It returns the
+	// archive record with the package's details filled in.
+	Admit func(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error)
+	// Arriving returns a writer for an upload's bytes from the start. It fails as soon as the
+	// package is certain to be refused.
+	Arriving func(exclude []string) io.Writer
+	// Room returns the reasons why this member lacks space for a package.
+	Room func(model.Archive) []string
+	// Completed returns an error while the previous upgrade is not completed.
+	Completed func(context.Context) error
+	Log       *slog.Logger
+}
+
+// Receiver accepts uploads on this member. It is safe for concurrent use.
+type Receiver struct {
+	UploadConfig
+	ledger      ledger.Ledger
+	distributor distributor
+
+	mu     sync.Mutex      // guards the fields below
+	held   map[string]bool // digests of packages about to be announced
+	active map[string]int  // uploads in progress, by user
+}
+
+// NewReceiver returns a Receiver and registers its handlers for calls from other members.
+func NewReceiver(c UploadConfig) *Receiver {
+	l := ledger.Ledger{Records: c.Records, Proposer: c.Cluster}
+	r := &Receiver{UploadConfig: c, ledger: l, distributor: distributor{UploadConfig: c, ledger: l}, held: map[string]bool{}, active: map[string]int{}}
+	c.Peers.Handle(pathPartial, r.handlePartial)
+	c.Peers.HandleStream(pathPart, r.handleRange)
+	return r
+}
+
+// Stage spools an upload, verifies it, and only then replicates it. It returns once every member has attested
+// its copy or, for a part other than the last, once that part is on disk.
+//
+// After the last byte is read, staging continues even if the client disconnects. A repeated upload of the
+// same package waits for that staging.
+func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outcome, error) {
+	exclude, err := r.resolveExcluded(in.Exclude)
+	if err != nil {
+		return model.BlobInfo{}, 0, err
+	}
+	if in.Digest != "" {
+		return r.stageResumable(ctx, in, exclude)
+	}
+	if in.Total > r.Limit {
+		return model.BlobInfo{}, 0, tooLarge(r.Limit)
+	}
+	spool, err := r.Records.Uploads().Spool()
+	if err != nil {
+		return model.BlobInfo{}, 0, fmt.Errorf("stage: %w", err)
+	}
+	defer spool.Drop()
+	if err := r.withSlot(in.By, func() error { return r.receive(spool, in.Body, exclude) }); err != nil {
+		return model.BlobInfo{}, 0, err
+	}
+	digest, size, err := spool.Finish()
+	if err != nil {
+		return model.BlobInfo{}, 0, err
+	}
+	return r.admitAndDistribute(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
+}
+
+// admitAndDistribute verifies a spooled package and replicates it.
+func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a model.Archive, by string, exclude []string) (model.BlobInfo, Outcome, error) {
+	ctx = context.WithoutCancel(ctx)
+	info := model.BlobInfo{Path: "sha256:" + a.Digest, Size: a.Size}
+	if there, err := r.attach(ctx, a.Digest); there || err != nil {
+		return info, AlreadyStaged, err
+	}
+	a, err := r.Admit(ctx, spool, a, exclude)
+	if err != nil {
+		return info, 0, err
+	}
+	r.Log.Info("verified an upload", "digest", a.Digest, "size", a.Size)
+	r.hold(a.Digest, true)
+	defer r.hold(a.Digest, false)
+	if err := spool.Keep(); err != nil {
+		return info, 0, fmt.Errorf("stage: store the upload: %w", err)
+	}
+	return info, NewlyStaged, r.distributor.distribute(ctx, a, by, exclude)
+}
+
+// resolveExcluded resolves the excluded members to IDs.
+func (r *Receiver) resolveExcluded(named []string) (ids []string, err error) {
+	if len(named) == 0 {
+		return nil, nil
+	}
+	p, err := r.ledger.Look()
+	if err != nil {
+		return nil, err
+	}
+	left := maps.Clone(p.Members)
+	for _, name := range named {
+		m, known := p.Named(name)
+		if !known {
+			return nil, model.Problemf(model.Refused, "exclude: there is no member %q; `theseus system ha peers` lists the members", name)
+		}
+		ids = append(ids, m.ID)
+		delete(left, m.ID)
+	}
+	if len(left) == 0 {
+		return nil, model.Problemf(model.Refused, "exclude: no member would be left to upgrade")
+	}
+	return ids, nil
+}
+
+// Holds reports whether this member is about to announce a package that is not on record yet.
+func (r *Receiver) Holds(digest string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.held[digest]
+}
+
+func (r *Receiver) hold(digest string, on bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if on {
+		r.held[digest] = true
+	} else {
+		delete(r.held, digest)
+	}
+}
+
+// receive spools a whole package, and refuses one over the size limit.
+func (r *Receiver) receive(spool *blob.Spool, body io.Reader, exclude []string) error {
+	n, err := io.Copy(io.MultiWriter(spool, r.Arriving(exclude)), io.LimitReader(body, r.Limit+1))
+	if err != nil {
+		return truncatedError(n, err)
+	}
+	if n > r.Limit {
+		return tooLarge(r.Limit)
+	}
+	return nil
+}
+
+func tooLarge(limit int64) error {
+	return model.Problemf(model.TooLarge, "the package is larger than %d bytes, the limit", limit)
+}
+
+// truncatedError wraps the error of a truncated body, unless it is already a Problem.
+func truncatedError(n int64, err error) error {
+	if p, ok := errors.AsType[*model.Problem](err); ok {
+		return p
+	}
+	return model.Problemf(model.Malformed, "receive the package: it ended after %d bytes: %v", n, err)
+}
+
+// deletionLimit is how long an upload waits for an upgrade that is being deleted.
+const deletionLimit = 10 * time.Second
+
+// inTheWay returns the run that a new package would replace or must wait for, or nil. A package may be staged beside a
+// patch, a reboot or a restart that rests, or that has selected its hosts.
+func inTheWay(p ledger.Picture) *model.Upgrade {
+	for _, up := range p.Runs() {
+		if !fsm.Keyed(p.Cluster.Level, up) || !up.Options.Beside() && (up.Status() != "working" || p.Active(up, time.Now())) {
+			return up
+		}
+	}
+	return nil
+}
+
+// afterDeletion waits for a pending deletion of the upgrade, and returns the picture after it. The package is
+// deleted too, so an upload of the same package must be staged from the beginning.
+func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
+	ctx, cancel := context.WithTimeout(ctx, deletionLimit)
+	defer cancel()
+	for {
+		changed := r.Records.Changed()
+		p, err := r.ledger.Look()
+		p = p.For(inTheWay(p))
+		if err != nil || p.Upgrade == nil || !p.Upgrade.Stop {
+			return p, err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return p, model.Problemf(model.Conflict, "%s is being deleted, and its package too, as soon as the current step has ended: "+
+				"stage again when `theseus system upgrade status` shows no upgrade any more", kind.Of(p.Upgrade).Name(p.Upgrade.Archive))
+		}
+	}
+}
+
+// attach reports whether this package is already staged. If it is being staged, attach waits for the result.
+// It returns a conflict if a different package blocks this one.
+func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err error) {
+	p, err := r.afterDeletion(ctx)
+	if err != nil {
+		return false, err
+	}
+	switch up, s := p.Upgrade, p.Staging; {
+	case s != nil && s.Archive.Digest == digest:
+		return true, r.distributor.await(ctx, s.ID)
+	case s != nil:
+		return false, model.Problemf(model.Conflict,
+			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`; if that member has stopped or restarted, its staging is dropped after a minute",
+			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started)
+	case up == nil:
+		return false, r.Completed(ctx)
+	case up.Archive.Digest == digest && !service.MissesHosts(up, p.Members):
+		return true, nil
+	case up.Phase != model.PhaseFinished:
+		return false, unfinishedError(up)
+	}
+	return false, r.Completed(ctx)
+}
+
+// unfinishedError refuses a new package while another upgrade is unfinished.
+func unfinishedError(up *model.Upgrade) error {
+	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
+	switch up.Status() {
+	case "working":
+		advice := "wait for its end, `theseus system upgrade status --follow` shows it"
+		if !kind.Of(up).TakesHost {
+			advice += "; if you unstage it now, members may stay on two versions"
+		}
+		return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), advice)
+	case "failed":
+		if up.Back == model.BackDone {
+			return model.Problemf(model.Conflict, "%s was rolled back: "+unstage, kind.Of(up).Name(up.Archive))
+		}
+		return model.Problemf(model.Conflict, "%s has failed: "+unstage, kind.Of(up).Name(up.Archive))
+	}
+	return model.Problemf(model.Conflict, "%s is staged already: "+unstage, up.Archive.Title())
+}

@@ -1,0 +1,145 @@
+package stage
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+const (
+	answerLimit = 10 * time.Second
+	renewEvery  = Lease / 6
+)
+
+// distributor replicates an admitted package to every member.
+type distributor struct {
+	UploadConfig
+	ledger ledger.Ledger
+}
+
+// distribute announces a package, sends its chunks, records that all are sent, and waits for each member to
+// attest its copy. A failed staging is dropped on every member. Each step has a deadline, but the total time
+// depends on the network.
+func (d *distributor) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
+	cmd := fsm.New(fsm.OpStageAnnounce, nil)
+	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: d.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
+	if err := d.ledger.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s}); err != nil {
+		if errors.Is(err, fsm.ErrConflict) {
+			return model.Problemf(model.Conflict, "another upload finished first, or a member that was down is catching up right now: see `theseus system upgrade status`, and try again")
+		}
+		return err
+	}
+	stop := d.renew(ctx, s.ID)
+	defer stop()
+	err := d.replicate(ctx, s)
+	if err != nil {
+		d.drop(context.WithoutCancel(ctx), s.ID)
+	}
+	return err
+}
+
+func (d *distributor) replicate(ctx context.Context, s model.Staging) error {
+	if err := d.awaitVotes(ctx, s.ID, answerLimit, "report free space for the package",
+		func(s *model.Staging) map[string]model.Vote { return s.Answers }); err != nil {
+		return err
+	}
+	if err := d.send(ctx, s.Archive); err != nil {
+		return d.orDropped(s.ID, err)
+	}
+	sealed, err := d.seal(ctx, s.ID)
+	if err != nil {
+		return err
+	}
+	if err := d.awaitAttests(ctx, s.ID, sealed); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, AttestLimit)
+	defer cancel()
+	return d.await(ctx, s.ID)
+}
+
+// seal records that all chunks are sent, and returns that entry's index. The entry may not be
+// applied here yet, because this member may be the one behind a slow link.
+func (d *distributor) seal(ctx context.Context, id string) (index uint64, err error) {
+	a, err := d.Cluster.Propose(ctx, fsm.New(fsm.OpStageSeal, fsm.StageRef{ID: id}))
+	if err != nil && a.Index != 0 { // committed, but this member is lagging or out of service
+		_, err = peer.Ask(ctx, d.Peers, d.Self.ID)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("propose %s: %w", fsm.OpStageSeal, err)
+	}
+	return a.Index, a.Err()
+}
+
+// orDropped returns err or, if the staging has ended, the staging's outcome. That outcome is the real cause,
+// since members refuse the chunks of an ended staging.
+func (d *distributor) orDropped(id string, err error) error {
+	p, lookErr := d.ledger.Look()
+	if lookErr != nil || p.Staging != nil && p.Staging.ID == id {
+		return err
+	}
+	return outcome(p, id)
+}
+
+// send proposes the chunks, several at a time. The leader may change meanwhile.
+func (d *distributor) send(ctx context.Context, a model.Archive) error {
+	archive, err := d.Records.Archive(a.Digest)
+	if err != nil {
+		return fmt.Errorf("send the package: %w", err)
+	}
+	var digest [32]byte
+	if _, err := hex.Decode(digest[:], []byte(a.Digest)); err != nil {
+		return fmt.Errorf("send the package: %w", err)
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	inFlight := newWindow()
+	for off := int64(0); off < a.Size && ctx.Err() == nil; off += fsm.ChunkSize {
+		free := inFlight.take()
+		g.Go(func() error {
+			defer free()
+			payload := make([]byte, min(fsm.ChunkSize, a.Size-off))
+			if _, err := archive.ReadAt(payload, off); err != nil && !errors.Is(err, io.EOF) {
+				return fmt.Errorf("send the package: %w", err)
+			}
+			return d.Cluster.ProposeChunk(ctx, fsm.Chunk{Digest: digest, Number: uint32(off / fsm.ChunkSize), Payload: payload})
+		})
+	}
+	return g.Wait()
+}
+
+// renew renews a staging's lease until stop is called.
+func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for tick := time.Tick(renewEvery); ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick:
+				if err := d.ledger.Propose(ctx, fsm.OpStageRenew, fsm.StageRef{ID: id}); err != nil && ctx.Err() == nil {
+					d.Log.Warn("could not renew the staging lease", "error", err)
+				}
+			}
+		}
+	}()
+	return func() { cancel(); <-done }
+}
+
+func (d *distributor) drop(ctx context.Context, id string) {
+	err := d.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: id})
+	if err != nil && !errors.Is(err, fsm.ErrConflict) {
+		d.Log.Warn("could not cancel staging; it ends when its lease expires", "error", err)
+	}
+}
