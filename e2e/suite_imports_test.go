@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,39 +11,58 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// mayImport lists the other top-level folders that each one may import. Every package
-// may also import its own folder and internal. Test files are not checked.
+// mayImport lists what each top-level folder may import, besides itself and internal. Test files are not checked.
 var mayImport = map[string][]string{
 	"e2e":      {"client", "model"},
-	"cmd":      {".", "api", "upgrader", "cluster", "store", "staging", "client", "model"},
-	"internal": {"store", "staging", "model"},
+	"cmd":      {".", "api", "upgrader", "host", "cluster", "store", "staging", "client", "model"},
 	"api":      {"upgrader", "cluster", "store", "model"},
-	"upgrader": {"store", "staging", "model"},
+	"upgrader": {"host", "store", "staging", "model"},
+	"host":     {"staging", "model"},
 	"cluster":  {"store", "model"},
 	"store":    {"model"},
-	"staging":  {"model"},
+	"staging":  {"host/disk", "model"},
 	"client":   {"model"},
 	"model":    {},
+	"internal": {},
 	"examples": {},
 	".":        {},
 }
 
-func TestImportDirection(t *testing.T) {
-	t.Parallel()
-	list := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-e", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./..."))
-	seen := map[string]bool{}
+// ourPackages returns, for each package of this module, those of this module in a field of `go list`.
+func ourPackages(t *testing.T, field string) map[string][]string {
+	format := `{{.ImportPath}} {{join .` + field + ` " "}}`
+	list := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-f", format, "./..."))
+	all := map[string][]string{}
 	for line := range strings.Lines(list) {
-		paths := strings.Fields(line)
-		from, _ := topFolder(paths[0])
-		seen[from] = true
-		allowed, known := mayImport[from]
-		if !known {
-			t.Errorf("%s: mayImport has no row for the folder %s", paths[0], from)
-			continue
+		var paths []string
+		for _, imported := range strings.Fields(line) {
+			if rest, ours := strings.CutPrefix(imported+"/", "github.com/theseusd/theseus/"); ours {
+				paths = append(paths, path.Clean(rest))
+			}
 		}
-		for _, imported := range paths[1:] {
-			if to, ours := topFolder(imported); ours && to != from && to != "internal" && !slices.Contains(allowed, to) {
-				t.Errorf("%s must not import %s", paths[0], imported)
+		all[paths[0]] = paths[1:]
+	}
+	return all
+}
+
+// within reports whether a package lies in one of some folders.
+func within(pkg string, folders ...string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(pkg+"/", folder+"/") })
+}
+
+func TestImports_PointDown(t *testing.T) {
+	t.Parallel()
+	seen := map[string]bool{}
+	for pkg, imports := range ourPackages(t, "Imports") {
+		top, _, _ := strings.Cut(pkg, "/")
+		seen[top] = true
+		allowed, known := mayImport[top]
+		if !known {
+			t.Errorf("%s: mayImport has no row for the folder %s", pkg, top)
+		}
+		for _, imported := range imports {
+			if !within(imported, top, "internal") && !within(imported, allowed...) {
+				t.Errorf("%s must not import %s", pkg, imported)
 			}
 		}
 	}
@@ -53,13 +73,55 @@ func TestImportDirection(t *testing.T) {
 	}
 }
 
+// The engine reaches a job only through interfaces, such as drive.Subject and agent.Kind. Of its packages, only the agent reaches the host.
+func TestImports_JobsStandApart(t *testing.T) {
+	t.Parallel()
+	jobs := []string{"upgrader/self", "upgrader/service", "upgrader/patch"}
+	linked := ourPackages(t, "Deps")
+	for _, job := range jobs {
+		if len(linked[job]) == 0 {
+			t.Errorf("go list found no package %s", job)
+		}
+	}
+	for pkg, deps := range linked {
+		if !strings.HasPrefix(pkg, "upgrader/") || pkg == "upgrader/agent/wiring" {
+			continue
+		}
+		forbidden := slices.DeleteFunc(slices.Clone(jobs), func(job string) bool { return within(pkg, job) })
+		if within(pkg, "upgrader/agent") {
+			forbidden = append(forbidden, "host/adopt", "host/deploy", "host/patch", "host/installer", "host/rootcall")
+		} else if !within(pkg, jobs...) {
+			forbidden = append(forbidden, "upgrader/agent", "host")
+		}
+		for _, dep := range deps {
+			if within(dep, forbidden...) {
+				t.Errorf("%s must not link %s", pkg, dep)
+			}
+		}
+	}
+}
+
+// An edit of what Apply calls can split the replicas, so that code has few places. A restore reads the format of backups.
+func TestImports_OfTheStateMachine(t *testing.T) {
+	t.Parallel()
+	deps := ourPackages(t, "Deps")["store/fsm"]
+	if len(deps) == 0 {
+		t.Fatal("go list found no package store/fsm")
+	}
+	for _, dep := range deps {
+		if !within(dep, "store/fsm", "store/export", "model", "internal") {
+			t.Errorf("store/fsm must not link %s", dep)
+		}
+	}
+}
+
 // Decoders for the sources of a service package belong in the CLI: members never read such files.
 func TestDaemon_DoesNotImportPackageBuilder(t *testing.T) {
 	t.Parallel()
 	linked := strings.Fields(must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./cmd/theseusd")))
-	for _, path := range []string{"github.com/theseusd/theseus/staging/pack", "github.com/ulikunitz/xz", "github.com/klauspost/compress/zstd"} {
-		if slices.Contains(linked, path) {
-			t.Errorf("theseusd links %s", path)
+	for _, pkg := range []string{"github.com/theseusd/theseus/staging/pack", "github.com/ulikunitz/xz", "github.com/klauspost/compress/zstd"} {
+		if slices.Contains(linked, pkg) {
+			t.Errorf("theseusd links %s", pkg)
 		}
 	}
 }
@@ -80,58 +142,30 @@ func TestPrograms_LinkNoHeavyLibrary(t *testing.T) {
 	}
 }
 
-// topFolder returns the top-level folder of an import path, and whether the path is in this module.
-func topFolder(importPath string) (folder string, ours bool) {
-	rest, ours := strings.CutPrefix(importPath+"/.", "github.com/theseusd/theseus/")
-	folder, _, _ = strings.Cut(rest, "/")
-	return folder, ours
-}
-
-// The engine reaches a host or a service only through drive.Subject, and the executor only through agent.Kind.
-func TestEngine_LinksNoWorkOfAKind(t *testing.T) {
-	t.Parallel()
-	const ofKinds = `upgrader/internal/(hosts|services)|internal/service/(adopt|deploy)`
-	for forbidden, packages := range map[string][]string{
-		ofKinds + `|host|upgrader/agent/wiring`:      {"rollout", "drive", "start", "report", "status", "receipt", "notify", "turn"},
-		ofKinds + `|host/(patch|installer|rootcall)`: {"internal/agent/executor"},
-	} {
-		match := regexp.MustCompile(`(?m)/theseus/(` + forbidden + `)(/.*)?$`)
-		for _, name := range packages {
-			linked := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./upgrader/"+name))
-			if found := match.FindAllString(linked, -1); len(found) > 0 {
-				t.Errorf("upgrader/%s links %q", name, found)
-			}
-		}
-	}
-}
-
-// mayNameKinds lists the folders and files that may import a kind's package, or read its mark in the record.
+// mayNameKinds lists the folders and files that may name a kind of run, or read its mark in the record.
 var mayNameKinds = []string{
-	// The kinds' own code.
-	"model/kind/", "host/", "upgrader/patch/", "cmd/theseus/patch/",
+	// The kinds' own code, and the rules of the log.
+	"model/", "upgrader/patch/",
+	"store/fsm/approval.go", "store/fsm/blame.go", "store/fsm/run_amend.go", "store/fsm/schedule_progress.go", "store/fsm/service.go",
 	// The wiring, which also turns a package into a record.
 	"upgrader/agent/wiring/agent.go", "upgrader/stage/admission.go", "upgrader/stage/trust.go",
-	// Stored commands.
-	"model/", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
-	"store/fsm/blame.go", "store/fsm/blame_level10.go", "model/patch/", "store/fsm/schedule_progress.go",
-	"store/fsm/proven_level10.go", "store/fsm/run_amend.go", "store/fsm/approval.go", "store/fsm/patch_result.go",
 	// What blackouts, alerts and approvals mean for a patch and for its undo.
-	"model/lease/hold.go", "upgrader/control/start_holds.go",
+	"upgrader/control/start_holds.go",
 	// A rig of tests.
 	"upgrader/agent/rig/",
-	// Released fields and names.
-	"upgrader/report/view/", "upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
+	// Fields of the API.
+	"upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go", "upgrader/report/choices.go",
 }
 
 func TestKinds_NamedOnlyByWiring(t *testing.T) {
 	t.Parallel()
-	naming := regexp.MustCompile(`/internal/kind/\w+"|\b(Archive|archive|a)\.(Hosts|Restart)\b[^(]`)
+	naming := regexp.MustCompile(`\bkind\.(Self|ServiceUpgrade|ServiceRestart)\b|\bpatch\.Kind\b|\b(Archive|archive|a)\.(Hosts|Restart)\b[^(]`)
 	format := `{{range .GoFiles}}{{$.Dir}}/{{println .}}{{end}}`
 	files := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-f", format, "./..."))
 	used := map[string]bool{}
 	for file := range strings.SplitSeq(strings.TrimSpace(files), "\n") {
 		source := must[[]byte](t)(os.ReadFile(file))
-		found := naming.FindString(strings.ReplaceAll(string(source), "/internal/kind/spec", ""))
+		found := naming.FindString(string(source))
 		name := strings.TrimPrefix(file, builder.Root()+"/")
 		if found == "" || strings.HasPrefix(name, "e2e/") {
 			continue

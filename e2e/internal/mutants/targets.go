@@ -18,17 +18,15 @@ var (
 	rolloutTests = suite{dir: "upgrader/rollout"}
 	kindTests    = []suite{{dir: "model/kind"}, {dir: "model/patch"}, rolloutTests, {dir: "model/lease"},
 		{dir: "upgrader/control"}, {dir: "upgrader/report"}, {dir: "upgrader/notify"}, {dir: "upgrader/receipt"}}
-	agentTests = []suite{{dir: "upgrader/agent"}, {dir: "upgrader/agent"},
-		{dir: "upgrader/service"},
-		{dir: "upgrader/patch/turn"}, {dir: "upgrader/patch/turn"},
-		{dir: "upgrader/agent/wiring"}}
+	agentTests = []suite{{dir: "upgrader/agent"}, {dir: "upgrader/service"}, {dir: "upgrader/patch/turn"}, {dir: "upgrader/agent/wiring"}}
 )
 
 var (
-	hostTests = []suite{{dir: "host/instance"}, {dir: "host/deploy"}, {dir: "host/adopt"},
+	hostTests = []suite{{dir: "host/instance"}, {dir: "host/adopt"},
+		{dir: "host/deploy", skip: "OtherMountNamespace"}, // the sandbox forbids mounts
 		{dir: "host/patch"}, {dir: "host/rootcall"}, {dir: "host"}, helperTests}
 	systemTests = append([]suite{{dir: "host/system"}, {dir: "host/kernel"}, {dir: "host/pkgmgr"},
-		{dir: "host/apt"}, {dir: "host/dnf"}, {dir: "host/apt"}, {dir: "host/undo"},
+		{dir: "host/apt"}, {dir: "host/dnf"}, {dir: "host/undo"},
 		{dir: "host/installer"}}, hostTests...)
 	helperTests = suite{dir: "host/helper"}
 )
@@ -38,19 +36,11 @@ var targets = []target{
 	{"model/spec", kindTests},
 	{"model/kind", kindTests},
 	{"model/patch", kindTests},
-	{"model/kind", kindTests},
-	{"model/kind", kindTests},
-	{"model/kind", kindTests},
-	{"model/spec", kindTests},
 	{"upgrader/agent", agentTests},
 	{"upgrader/agent/journal", agentTests},
 	{"upgrader/agent/local", agentTests},
-	{"upgrader/agent", agentTests},
 	{"upgrader/agent/step", agentTests},
 	{"upgrader/service", agentTests},
-	{"upgrader/patch/turn", agentTests},
-	{"upgrader/patch/turn", agentTests},
-	{"upgrader/patch/turn", agentTests},
 	{"upgrader/patch/turn", agentTests},
 
 	// The code that runs as root.
@@ -62,15 +52,12 @@ var targets = []target{
 	{"host/patch", hostTests},
 	{"host/records", hostTests},
 	{"host/rootcall", hostTests},
-	{"host/deploy", append([]suite{{dir: "host/deploy", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
 	{"internal/os/proc", append([]suite{{dir: "internal/os/proc"}}, hostTests...)},
 	{"host/apt", systemTests},
 	{"host/pkgmgr", systemTests},
 	{"host/dnf", systemTests},
 	{"host/installer", systemTests},
 	{"host/kernel", systemTests},
-	{"host/apt", systemTests},
-	{"host/pkgmgr", systemTests},
 	{"host/system", systemTests},
 	{"host/undo", systemTests},
 	{"internal/os/unit", append([]suite{{dir: "internal/os/unit"}}, hostTests...)},

@@ -1,6 +1,7 @@
 package surface
 
 import (
+	_ "embed"
 	"flag"
 	"os"
 	"slices"
@@ -14,18 +15,10 @@ var update = flag.Bool("update", false, "write the list of the newest release fr
 
 const root = "../../.."
 
-// moved gives the types that have moved since the release their present names.
-var moved = strings.NewReplacer(
-	"upgrader/report.Action:", "internal/runview.Action:",
-	"upgrader/report.HandOver:", "internal/runview.HandOver:",
-	"upgrader/report.Impact:", "internal/runview.Impact:",
-	"upgrader/report.Moment:", "internal/runview.Moment:",
-	"upgrader/report.Past:", "internal/runview.Past:",
-	"upgrader/report.PastOptions:", "internal/runview.PastOptions:",
-	"upgrader/report.PointOfNoReturn:", "internal/runview.PointOfNoReturn:",
-	"upgrader/report.StepTime:", "internal/runview.StepTime:",
-	"upgrader/report.WaitingFor:", "internal/runview.WaitingFor:",
-)
+// moved has a line with the released and the present name of each type that has moved since the release.
+//
+//go:embed testdata/moved.txt
+var moved string
 
 func TestReleasedSurface(t *testing.T) {
 	current, err := Read(t.Context(), root, t.TempDir())
@@ -41,7 +34,7 @@ func TestReleasedSurface(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: write it with `go test ./e2e/released/surface -update`", err)
 	}
-	if missing := current.Missing(Parse(moved.Replace(string(text)))); len(missing) > 0 {
+	if missing := current.Missing(Parse(strings.NewReplacer(strings.Fields(moved)...).Replace(string(text)))); len(missing) > 0 {
 		t.Errorf("release %s has these, and they must stay (docs/explanation/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
 	}
 }

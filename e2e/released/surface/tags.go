@@ -48,8 +48,7 @@ func (s Surface) addJSONTags(root string) error {
 // listsTypes reports whether the exported types of a package may be stored, or be part of the API.
 func listsTypes(pkg string) bool {
 	parts := strings.Split(pkg, "/")
-	public := parts[0] != "cmd" && parts[0] != "e2e" && !slices.Contains(parts, "internal")
-	return public || pkg == "upgrader/report/view"
+	return parts[0] != "cmd" && parts[0] != "e2e" && !slices.Contains(parts, "internal")
 }
 
 func (s Surface) addFile(pkg string, file *ast.File) {
