@@ -1,4 +1,5 @@
-// Package apt lists, freezes and downloads the updates of Debian and its derivatives.
+// Package apt lists, freezes and downloads the updates of Debian and its derivatives. offline*.go serves hosts without a repository,
+// and repack*.go builds a deb from an installed package.
 package apt
 
 import (

@@ -1,4 +1,5 @@
 // Package deploy installs, inspects and prunes the trees of a service. It stops and starts the service, and switches it between trees.
+// backups*.go keeps its backups, distro*.go finds the packages that own its files, and hazard*.go the obstacles to its adoption.
 package deploy
 
 import (

@@ -35,7 +35,7 @@ func Identify(ctx context.Context, socket string) (Identity, error) {
 // ErrNoSelfUpgrade is the answer of a helper from before release 1.5.
 var ErrNoSelfUpgrade = errors.New("this root helper cannot replace itself")
 
-// UpgradeSelf has the root helper begin to install a package of Theseus; see package selfupgrade. A member that runs as
+// UpgradeSelf has the root helper begin to install a package of Theseus; see host/self. A member that runs as
 // root needs the helper for this too.
 func (c Client) UpgradeSelf(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error {
 	_, proof, err := deploy.OpenPackage(ctx, pkg, size)

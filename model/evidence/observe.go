@@ -35,6 +35,7 @@ func Observe(old Host, s model.HostStatus, now time.Time) (h Host, changes []mod
 	for _, one := range s.Packages {
 		h.Pending = append(h.Pending, model.DatedUpdate{PackageChange: one, FirstSeen: old.pendingSince(one, h.Heard)})
 	}
+	// An update that is no longer offered may just have been installed. Its age is remembered for the record of that change.
 	for _, one := range old.Pending {
 		i := slices.IndexFunc(s.Packages, func(p model.PackageChange) bool { return p.Name == one.Name && p.From == one.From })
 		switch {
@@ -49,17 +50,19 @@ func Observe(old Host, s model.HostStatus, now time.Time) (h Host, changes []mod
 	if old.Heard == "" {
 		return h, nil, true
 	}
+	// An audit must be able to tell "nothing changed" from "nobody looked".
 	if old.Heard < model.Stamp(now.Add(-silence)) {
 		changes = append(changes, model.HostChange{Kind: model.ChangeSilence, Began: old.Heard, Ended: h.Heard})
 	}
 	switched := switchedManager(old, h)
-	if switched {
+	if switched { // otherwise every package would count as removed and installed again
 		old.Installed = h.Installed
 		old.Turns = nil
 	}
 	if found := unexplained(old, h); found.Packages != nil || found.Booted != "" {
 		changes = append(changes, found)
 	}
+	// Every record is a write to the log of all members, so a host that has not changed writes only its heartbeat.
 	differs := !slices.Equal(old.Pending, h.Pending) || !reflect.DeepEqual(old.Fixes, h.Fixes) || Settled(s) && old.Settled != old.Heard
 	return h, changes, switched || differs || changes != nil || old.Turns != nil || old.Heard < model.Stamp(now.Add(-heartbeat))
 }
@@ -101,6 +104,7 @@ func unexplained(old, h Host) model.HostChange {
 		if bare, arch, _ := strings.Cut(key, ":"); arch == native || portable(arch) {
 			name = bare
 		}
+		// Follow the version through the turns. Each gap before, between or after them is somebody else's change.
 		version := old.Installed[key]
 		for _, one := range old.Turns {
 			if one.Name == name || one.Name == key {

@@ -1,5 +1,5 @@
 // Package kind distinguishes the kinds of run, such as an upgrade of theseusd or a patch. Each kind is a
-// spec.Kind in its own package. This package does no I/O.
+// spec.Kind; that of a patch is in model/patch. This package does no I/O.
 package kind
 
 import (
@@ -74,7 +74,7 @@ func StoresPackage(a model.Archive) bool {
 	return k.HasPackage || k.StoresFile(a)
 }
 
-// Dispatched reports whether each host of a run begins as soon as its groups allow; see package dispatch. up may be nil.
+// Dispatched reports whether each host of a run begins as soon as its groups allow; see model/spec/dispatch.go. up may be nil.
 func Dispatched(up *model.Upgrade) bool { return Of(up).TakesHost && up.Options.Beside() }
 
 // Noun returns the word for a run in lists: its variant, or the ID of its kind.

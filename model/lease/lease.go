@@ -1,4 +1,5 @@
 // Package lease has the rule that decides whether a host may go out of service. It does no I/O.
+// hold*.go has the blackouts and alerts that keep a turn from beginning.
 //
 // A lease is not a record of its own. It is an open turn, an outage, a maintenance or a member's restart, so it cannot outlive its
 // owner, and it never expires. Package fsm applies the log by this rule: a change of its verdicts needs a new protocol

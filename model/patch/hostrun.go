@@ -1,4 +1,3 @@
-// Package patch defines the kind of run that patches or reboots the hosts.
 package patch
 
 import (

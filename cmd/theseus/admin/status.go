@@ -26,8 +26,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
-// This file implements the single commands that only read, such as `theseus status` and `theseus logs`.
-
 // overview is the command's JSON output.
 type overview struct {
 	run      client.Upgrade // of which Upgrade has the main fields

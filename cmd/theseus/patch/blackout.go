@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// This file has the commands for blackouts and alerts, which keep turns from beginning.
+// This file has the commands for blackouts, which keep turns from beginning.
 
 const hostsShown = 6
 

@@ -11,8 +11,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/patch/estatefile"
 )
 
-// This file implements `theseus export` and `theseus apply`.
-
 const feature = "the estate file" // for cli.TooNew
 
 // ExportCommand returns `theseus export`.

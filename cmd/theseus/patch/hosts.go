@@ -1,4 +1,4 @@
-// Package patch implements `theseus host`, and the view of its runs. No other package of the CLI tells them from other runs.
+// Package patch implements `theseus host`, blackouts, alerts, `export` and `apply`, and the view of its runs. No other package of the CLI tells them from other runs.
 package patch
 
 import (

@@ -1,5 +1,7 @@
 // Package setup makes this host a member under systemd: it writes the configuration, installs what
 // the deb would if that is missing, and starts the unit. It never replaces a file or a setting.
+//
+// It also has the commands for logins and users.
 package setup
 
 import (

@@ -18,8 +18,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// This file implements `theseus login`, `logout`, `context` and `users`.
-
 // LoginFlow is one run of the command.
 type LoginFlow struct {
 	*cli.App

@@ -1,8 +1,9 @@
 // Package upgrade implements `theseus system upgrade` and its subcommands, most of them in a file of
-// their name. The members make all decisions; this package sends requests, and package runs shows the results.
+// their name. The members make all decisions; this package sends requests, and package run shows the results.
 //
 //	upgrade.go  stage, start and follow in one command
 //	own_run.go  tells the requested run from other runs of its package
+//	archive*.go `theseus package` and `theseus catalog`, and the FILE argument of commands
 //	guide.go    the interactive form; preview.go shows the plan and findings before it confirms
 package upgrade
 
