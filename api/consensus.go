@@ -170,7 +170,7 @@ func (a *consensusRoutes) groups(_ http.Header, r *http.Request) (int, any, erro
 	for _, peer := range peers {
 		silent[peer.ConsensusID] = peer.Offline
 	}
-	p, err := ledger.Ledger{Records: a.records}.Look()
+	p, err := ledger.Look(a.records)
 	if err != nil {
 		return 0, nil, err
 	}

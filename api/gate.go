@@ -142,7 +142,7 @@ func (g *gate) named(next rest.Handler) rest.Handler {
 // unambiguous refuses a request whose context names more than one run.
 func (g *gate) unambiguous(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
-		p, err := ledger.Ledger{Records: g.store}.Look()
+		p, err := ledger.Look(g.store)
 		if err != nil {
 			return 0, nil, err
 		}

@@ -89,7 +89,7 @@ func (a *historyRoutes) currentLines(_ http.Header, r *http.Request) (int, any, 
 	if err != nil {
 		return 0, nil, err
 	}
-	p, err := ledger.Ledger{Records: a.records}.Look()
+	p, err := ledger.Look(a.records)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -31,7 +31,7 @@ type keyRoutes struct {
 
 // staged describes the package of the recorded upgrade.
 func (a *keyRoutes) staged(_ http.Header, r *http.Request) (int, any, error) {
-	p, err := ledger.Ledger{Records: a.records}.Look()
+	p, err := ledger.Look(a.records)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -17,8 +17,8 @@ func (e *fakePulse) Leaving(time.Duration) error { return nil }
 func TestHeartbeat_NotTriggeredByRequests(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
 	e := &fakePulse{}
-	u.loop = NewLoopClock(e)
-	if err := u.propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil {
+	u.loop = newLoopClock(e)
+	if err := u.Propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil {
 		t.Fatal(err)
 	}
 	if e.beats != 0 || u.Stalled() {
@@ -28,7 +28,7 @@ func TestHeartbeat_NotTriggeredByRequests(t *testing.T) {
 	if e.beats != 1 || !u.Stalled() {
 		t.Errorf("the loop sent %d heartbeats, want one; stalled: %v", e.beats, u.Stalled())
 	}
-	if err := u.propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil || !u.Stalled() {
+	if err := u.Propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil || !u.Stalled() {
 		t.Errorf("a request cleared the stall: %v", err)
 	}
 }

@@ -66,7 +66,7 @@ func TestStage_RefusesEarly(t *testing.T) {
 					t.Errorf("%s of %s: %v, want %q", format, c.version, err, c.want)
 				}
 			}
-			kept, err := r.Records.Uploads().Partials()
+			kept, err := r.Store.Uploads().Partials()
 			if err != nil || (len(kept) > 0) != (c.want == errRest.Error()) {
 				t.Errorf("%s of %s: %d uploads can be resumed, %v", format, c.version, len(kept), err)
 			}

@@ -23,7 +23,7 @@ func (c *fleet) override(id, path string, answer func(context.Context, json.RawM
 func (c *fleet) setShapes(id, image string, shapes map[string]string) {
 	u := c.members[id].up
 	u.Self.Image = image
-	u.canary.Self, u.canary.Shapes = u.Self, func(context.Context) (map[string]string, error) { return shapes, nil }
+	u.Daemon.Canary.Self, u.Daemon.Canary.Shapes = u.Self, func(context.Context) (map[string]string, error) { return shapes, nil }
 	c.done(fsm.OpMemberReport, fsm.MemberReport{Member: u.Self})
 }
 
@@ -64,7 +64,7 @@ func TestCanary_FindingsAndErrors(t *testing.T) {
 			c.setShapes("n1", "sha256:newer", known)
 			c.setShapes("n2", "sha256:old", known)
 			one.before(c)
-			found, _, err := c.members["n2"].up.canary.Works(t.Context(), c.look("n2"), "n1")
+			found, _, err := c.members["n2"].up.Daemon.Canary.Works(t.Context(), c.look("n2"), "n1")
 			if (err != nil) != (one.fail != "") || err != nil && !strings.Contains(err.Error(), one.fail) {
 				t.Errorf("failed with %v", err)
 			}
@@ -83,7 +83,7 @@ func (c *fleet) writeOtherCanary(nonce string) {
 func TestCanary_PassesWithOneToThreeMembers(t *testing.T) {
 	for _, ids := range [][]string{{"n1"}, {"n1", "n2"}, {"n1", "n2", "n3"}} {
 		c := newFleet(t, "", ids...)
-		if found, _, err := c.members[slices.Max(ids)].up.canary.Works(t.Context(), c.look("n1"), "n1"); err != nil || len(found) > 0 {
+		if found, _, err := c.members[slices.Max(ids)].up.Daemon.Canary.Works(t.Context(), c.look("n1"), "n1"); err != nil || len(found) > 0 {
 			t.Errorf("members %v: found %q, %v", ids, found, err)
 		}
 	}
@@ -100,7 +100,7 @@ func TestCanary_RecordedOnce(t *testing.T) {
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	before := c.look("n1")
 	for _, leader := range []string{"n1", "n2"} {
-		if err := c.members[leader].up.canary.Prove(t.Context(), before, "n1"); err != nil {
+		if err := c.members[leader].up.Daemon.Canary.Prove(t.Context(), before, "n1"); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -19,7 +19,7 @@ const trailing = 64
 // cleanLog compacts the log once a package's chunks are stored, and deletes packages that the record no
 // longer refers to. It does nothing during a data migration or while members restart, because each member
 // would otherwise compact at startup and delay the others.
-func (c *Cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+func (c *cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	if migrating(p) || restarting(p.Upgrade) && !fsm.Keyed(p.Cluster.Level, p.Upgrade) {
 		return false, nil
 	}
@@ -43,7 +43,7 @@ func migrating(p ledger.Picture) bool {
 	return p.Job != nil && p.Job.State != model.JobFailed && p.Job.Migration.Phase != model.Task
 }
 
-func (c *Cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, error) {
+func (c *cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, error) {
 	present, err := c.Store.Archives()
 	if err != nil {
 		return false, err
@@ -64,8 +64,8 @@ func (c *Cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, err
 	return false, nil
 }
 
-func (c *Cleaner) inUse(p ledger.Picture, digest string) bool {
-	return c.Receiving(digest) ||
+func (c *cleaner) inUse(p ledger.Picture, digest string) bool {
+	return c.uploads.Holds(digest) ||
 		slices.ContainsFunc(p.Parked, func(up model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Staging != nil && p.Staging.Archive.Digest == digest ||
 		slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return up.Archive.Digest == digest }) ||
@@ -78,11 +78,11 @@ const (
 )
 
 // Dropped waits until this member has deleted every package that the record no longer refers to.
-func (c *Cleaner) Dropped(ctx context.Context) error {
+func (c *cleaner) Dropped(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, droppedLimit)
 	defer cancel()
 	for tick := time.Tick(pollInterval); ; {
-		p, err := c.snapshot()
+		p, err := c.Look()
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,10 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
+	"github.com/theseusd/theseus/upgrader/self"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 	"github.com/theseusd/theseus/upgrader/stage"
 )
 
@@ -25,7 +29,7 @@ func TestPreviousPackage_KeptWhileMigrationMayRun(t *testing.T) {
 		"completed, contract pending":            {brings: []model.Migration{move, drop}, migrated: []string{"move"}, completed: true, stays: true},
 		"completed, contract done":               {brings: []model.Migration{move, drop}, migrated: []string{"move", "drop"}, completed: true},
 	} {
-		c := &Cleaner{CleanupConfig: CleanupConfig{Receiving: new(stage.Receiver).Holds}}
+		c := &cleaner{uploads: new(stage.Receiver)}
 		p := ledger.Picture{
 			Upgrade: &model.Upgrade{ID: "next", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "next"}},
 			Release: &model.Upgrade{ID: "last", Phase: model.PhaseFinished, Completed: one.completed, Migrated: one.migrated,
@@ -42,7 +46,7 @@ func TestPreviousPackage_KeptWhileMigrationMayRun(t *testing.T) {
 
 // compacts records whether Compact was called.
 type compacts struct {
-	CleanupCluster
+	nodetest.NoCluster
 	done bool
 }
 
@@ -64,7 +68,7 @@ func TestCleanLog_NotDuringRestarts(t *testing.T) {
 	} {
 		one.up.ID = "u"
 		log := &compacts{}
-		c := NewCleaner(CleanupConfig{Cluster: log})
+		c := cleanerOf(&node.Node{Cluster: log}, nil)
 		if acted, err := c.cleanLog(t.Context(), ledger.Picture{Upgrade: &one.up}); err != nil || acted != one.want || log.done != one.want {
 			t.Errorf("%s, with a turn: %t: compacted: %t, %v", one.up.Phase, one.up.Turn != nil, log.done, err)
 		}
@@ -90,4 +94,8 @@ func TestMigrating_TrueOnlyDuringDataMigration(t *testing.T) {
 			t.Errorf("%+v: %t", one.p.Job, got)
 		}
 	}
+}
+
+func cleanerOf(n *node.Node, own *binary.Own) *cleaner {
+	return &cleaner{Job: &self.Job{Exchange: self.Exchange{Node: n, Own: own}}}
 }

@@ -13,7 +13,7 @@ import (
 
 // matchCLI installs the CLI of the running release, or restores the previous CLI if the member was reverted.
 // It always returns nil: a failure is reported as an issue and retried, and never fails the upgrade.
-func (c *Cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
+func (c *cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
 	cli := c.Own.CLI
 	if cli == nil || !cli.Due() {
 		return nil
@@ -34,7 +34,7 @@ func (c *Cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
 
 // revertible reports whether a rollback may still revert this member. That includes a member above the
 // cluster version whose upgrade was unstaged.
-func (c *Cleaner) revertible(p ledger.Picture) bool {
+func (c *cleaner) revertible(p ledger.Picture) bool {
 	up := p.Upgrade
 	if up == nil || up.Completed {
 		return p.Above(c.Self)
@@ -42,7 +42,7 @@ func (c *Cleaner) revertible(p ledger.Picture) bool {
 	return p.Above(c.Self) || up.Archive.RunsOn(c.Self) || up.TurnOf(c.Self.ID) != nil
 }
 
-func (c *Cleaner) updateCLI(ctx context.Context, p ledger.Picture) error {
+func (c *cleaner) updateCLI(ctx context.Context, p ledger.Picture) error {
 	up := p.Record()
 	if up == nil || up.TurnOf(c.Self.ID) != nil {
 		return nil // the turn may still end in a revert
@@ -67,8 +67,8 @@ func reverted(up *model.Upgrade, m model.Member) bool {
 	return row != nil && row.Step == model.StepReverted && row.Image == m.Image
 }
 
-func (c *Cleaner) openCLI(ctx context.Context, a model.Archive) (io.ReadCloser, error) {
-	pkg, err := c.Package(ctx, a)
+func (c *cleaner) openCLI(ctx context.Context, a model.Archive) (io.ReadCloser, error) {
+	pkg, err := c.OpenPackage(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil, fmt.Errorf("the package of %s is not here any more: put its bin/%s/theseus there by hand", a.Version, c.Self.Platform)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
@@ -24,17 +25,17 @@ func TestMatchCLI_Rollback(t *testing.T) {
 	image := "sha256:" + hex.EncodeToString(sum[:])
 	for _, one := range []struct {
 		name   string
-		change func(c *Cleaner, p *ledger.Picture)
+		change func(c *cleaner, p *ledger.Picture)
 		want   string
 	}{
-		{"it runs the target", func(c *Cleaner, p *ledger.Picture) { c.Self.Image = p.Upgrade.Archive.Images[c.Self.Platform] }, fresh},
-		{"reverted", func(*Cleaner, *ledger.Picture) {}, old},
-		{"reverted, its turn is not over", func(c *Cleaner, p *ledger.Picture) {
+		{"it runs the target", func(c *cleaner, p *ledger.Picture) { c.Self.Image = p.Upgrade.Archive.Images[c.Self.Platform] }, fresh},
+		{"reverted", func(*cleaner, *ledger.Picture) {}, old},
+		{"reverted, its turn is not over", func(c *cleaner, p *ledger.Picture) {
 			p.Upgrade = sample.Turn(p.Upgrade, c.Self.ID, model.StepProbation)
 		}, fresh},
-		{"another member's turn", func(_ *Cleaner, p *ledger.Picture) { p.Upgrade = sample.Turn(p.Upgrade, "n2", model.StepProbation) }, old},
-		{"another upgrade is staged", func(_ *Cleaner, p *ledger.Picture) { p.Upgrade.ID = "u2" }, fresh},
-		{"nothing is staged", func(_ *Cleaner, p *ledger.Picture) { p.Upgrade = nil }, fresh},
+		{"another member's turn", func(_ *cleaner, p *ledger.Picture) { p.Upgrade = sample.Turn(p.Upgrade, "n2", model.StepProbation) }, old},
+		{"another upgrade is staged", func(_ *cleaner, p *ledger.Picture) { p.Upgrade.ID = "u2" }, fresh},
+		{"nothing is staged", func(_ *cleaner, p *ledger.Picture) { p.Upgrade = nil }, fresh},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "theseus")
@@ -43,8 +44,8 @@ func TestMatchCLI_Rollback(t *testing.T) {
 			}
 			p := ledger.Picture{Upgrade: sample.Rollout()}
 			p.Upgrade.Archive.CLIs = map[string]string{"linux/amd64": image}
-			c := &Cleaner{CleanupConfig: CleanupConfig{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
-				Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old"}}}
+			c := cleanerOf(&node.Node{Log: slog.New(slog.DiscardHandler),
+				Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old"}}, &binary.Own{CLI: binary.NewCLI(path)})
 			open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(fresh)), nil }
 			if err := c.Own.CLI.Replace(context.Background(), image, p.Upgrade.ID, open); err != nil {
 				t.Fatal(err)
@@ -71,8 +72,8 @@ func TestMatchCLI_RollbackOfTwoUpgrades(t *testing.T) {
 		if err := os.WriteFile(path, []byte("the old CLI"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		c := &Cleaner{CleanupConfig: CleanupConfig{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
-			Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old", Version: "1.0.0"}}}
+		c := cleanerOf(&node.Node{Log: slog.New(slog.DiscardHandler),
+			Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old", Version: "1.0.0"}}, &binary.Own{CLI: binary.NewCLI(path)})
 		p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}}
 		match := func() {
 			t.Helper()
@@ -116,8 +117,8 @@ func TestMatchCLI_KeepsPrevious(t *testing.T) {
 	up := sample.Rollout()
 	sum := sha256.Sum256([]byte("the new CLI"))
 	up.Completed, up.Archive.CLIs = true, map[string]string{"linux/amd64": "sha256:" + hex.EncodeToString(sum[:])}
-	c := &Cleaner{CleanupConfig: CleanupConfig{Own: &binary.Own{CLI: binary.NewCLI(path)}, Log: slog.New(slog.DiscardHandler),
-		Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: up.Archive.Images["linux/amd64"], Version: up.Archive.Version}}}
+	c := cleanerOf(&node.Node{Log: slog.New(slog.DiscardHandler),
+		Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: up.Archive.Images["linux/amd64"], Version: up.Archive.Version}}, &binary.Own{CLI: binary.NewCLI(path)})
 	open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("the new CLI")), nil }
 	if err := c.Own.CLI.Replace(t.Context(), up.Archive.CLIs["linux/amd64"], up.ID, open); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 
 // disarm closes the attempt record once its turn is over, and resumes service if the turn was given up after
 // a drain.
-func (c *Cleaner) disarm(ctx context.Context, p ledger.Picture) error {
+func (c *cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 	a, open, err := c.Own.Records().Attempt()
 	if err != nil || !open || c.hasTurn(p, a) {
 		return err
@@ -20,7 +20,7 @@ func (c *Cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 	if err := c.Cluster.ReadIndex(ctx); err != nil {
 		return fmt.Errorf("close a stale upgrade attempt: %w", err)
 	}
-	if p, err = c.snapshot(); err != nil || c.hasTurn(p, a) {
+	if p, err = c.Look(); err != nil || c.hasTurn(p, a) {
 		return err
 	}
 	c.Process.Recover()
@@ -28,16 +28,14 @@ func (c *Cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 }
 
 // hasTurn reports whether this member still has the attempt's turn.
-func (c *Cleaner) hasTurn(p ledger.Picture, a binary.Attempt) bool {
+func (c *cleaner) hasTurn(p ledger.Picture, a binary.Attempt) bool {
 	up := p.Record()
 	return up != nil && up.ID == a.Upgrade && up.TurnOf(c.Self.ID) != nil && up.TurnOf(c.Self.ID).Attempt == a.Number
 }
 
-func (c *Cleaner) snapshot() (ledger.Picture, error) { return ledger.Ledger{Records: c.Store}.Look() }
-
 // Sweep removes the files beside the binary that no recorded upgrade needs. It runs once per upgrade and
 // staging, because no files appear in between.
-func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
+func (c *cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 	var keep []string
 	now := "swept"
 	if up := p.Record(); up != nil {
@@ -79,8 +77,8 @@ func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 // rollbackBinaries returns the binaries to keep while this member is above the cluster version and no upgrade
 // is on record, as after unstaging in mid-upgrade. A rollback of the next upgrade needs them to return the
 // member to the cluster version.
-func (c *Cleaner) rollbackBinaries(p ledger.Picture) ([]string, error) {
-	p, err := ledger.Ledger{Records: c.Store}.WithPast(p, func(m model.Member) bool { return m.ID == c.Self.ID })
+func (c *cleaner) rollbackBinaries(p ledger.Picture) ([]string, error) {
+	p, err := ledger.WithPast(c.Store, p, func(m model.Member) bool { return m.ID == c.Self.ID })
 	if err != nil {
 		return nil, err
 	}

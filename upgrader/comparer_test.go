@@ -34,8 +34,7 @@ func (c *fleet) corrupt(id string) {
 	c.do(db.Close())
 	u.Store, err = store.Open(u.DataDir, store.Options{})
 	c.do(err)
-	u.trials.Records, u.comparer.Records, u.comparer.Service, u.canary.Records, u.Checker.Records = u.Store, u.Store, u.Store, u.Store, u.Store
-	u.Status.Records, u.Control.Records = u.Store, u.Store
+	u.Records = u.Store
 }
 
 // comparing returns a function that makes the leader run one comparison.

@@ -10,17 +10,12 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // RestoreServices starts and undrains the services that a stopped member has left out of service. It needs no cluster.
 func RestoreServices(ctx context.Context, member, dataDir, serviceRoot string, log *slog.Logger) error {
 	calls := rootcall.Open(host.Config{Root: serviceRoot, Member: member})
-	return agent.RestoreServices(ctx, &local.Config{Self: model.Member{Name: member}, Host: calls, System: calls,
-		DataDir: dataDir, Poll: time.Second, Log: log})
-}
-
-// removed reports whether this member has learned of its removal. Cluster is released, so the method is optional.
-func (u *Upgrader) removed() bool {
-	c, knows := u.Cluster.(interface{ Removed() bool })
-	return knows && c.Removed()
+	n := &node.Node{Self: model.Member{Name: member}, DataDir: dataDir, Log: log}
+	return agent.RestoreServices(ctx, &local.Config{Node: n, Host: calls, System: calls, Poll: time.Second})
 }

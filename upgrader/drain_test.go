@@ -9,7 +9,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/peer"
-	"github.com/theseusd/theseus/upgrader/self"
 )
 
 // Voters returns all members of the fleet.
@@ -17,7 +16,7 @@ func (s *fakeNode) Voters() []string { return s.fleet.ids() }
 
 // fakeProcess implements the draining part of self.Process.
 type fakeProcess struct {
-	self.Process
+	idleProcess
 	lame bool
 }
 
@@ -38,7 +37,7 @@ func draining(t *testing.T, o model.Options, ids ...string) (c *fleet, process *
 	c.done(fsm.OpTurnGrant, ref)
 	c.done(fsm.OpTurnClaim, fsm.TurnClaim{ID: stagedID, Member: "n1", Attempt: 1})
 	c.done(fsm.OpTurnStep, fsm.TurnStep{ID: stagedID, Member: "n1", Attempt: 1, From: model.StepClaimed, To: model.StepDraining})
-	c.members["n1"].up.holder.Exchange.Process = process
+	c.members["n1"].up.Daemon.Turn.Exchange.Process = process
 	return c, process
 }
 
@@ -48,7 +47,7 @@ func TestDrain_WaitsForQuorum(t *testing.T) {
 	c.members["n2"].down = true
 	process.lame = true // an earlier call entered lame-duck mode
 
-	err := u.holder.Drain(t.Context(), c.look("n1"))
+	err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"))
 
 	if want := "while name-of-n1 restarts, 1 of 3 voters would be left, and a quorum is 2: name-of-n2 is down"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q", err, want)
@@ -60,7 +59,7 @@ func TestDrain_WaitsForQuorum(t *testing.T) {
 		t.Errorf("recorded obstacle: %q", got)
 	}
 	c.members["n2"].down = false
-	if err := u.holder.Drain(t.Context(), c.look("n1")); err != nil {
+	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
 		t.Fatal(err)
 	}
 	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepLeaving || !process.lame {
@@ -83,7 +82,7 @@ func TestDrain_AllowedWithOneVoterDown(t *testing.T) {
 	} {
 		c, _ := draining(t, one.options, one.ids...)
 		c.members["n2"].down = true
-		if err := c.members["n1"].up.holder.Drain(t.Context(), c.look("n1")); err != nil {
+		if err := c.members["n1"].up.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
 			t.Errorf("%s: %v", one.name, err)
 		}
 		if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepLeaving {

@@ -58,33 +58,33 @@ func TestHooks_RunOncePerTurn(t *testing.T) {
 	u := c.members["n1"].up
 	recorder, file := recordingHook(t)
 	t.Setenv("LEAKED", "a secret of the daemon's")
-	u.hooks.HookPaths = self.HookPaths{Drain: recorder, Post: recorder}
+	u.Daemon.Hooks.HookPaths = self.HookPaths{Drain: recorder, Post: recorder}
 	turn := "PATH=" + os.Getenv("PATH") + " THESEUS_FROM=1.0.0 THESEUS_HOOK=%s THESEUS_MEMBER=name-of-n1 THESEUS_TO=1.1.0"
-	u.hooks.Self.Name, u.hooks.Self.Version = "name-of-n1", "1.0.0"
+	u.Daemon.Hooks.Self.Name, u.Daemon.Hooks.Self.Version = "name-of-n1", "1.0.0"
 
-	if err := u.holder.Drain(t.Context(), c.look("n1")); err != nil {
+	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
 		t.Fatal(err)
 	}
 	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepDraining || process.lame {
 		t.Errorf("after the drain hook: step %s, lame duck: %t", step, process.lame)
 	}
-	if acted, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); acted || err != nil {
+	if acted, err := u.Daemon.Hooks.AfterTurn(t.Context(), c.look("n1")); acted || err != nil {
 		t.Errorf("the post hook ran during the drain: %v", err)
 	}
 	if err := checkHealth(t, u); err != nil {
 		t.Errorf("unhealthy during the drain: %v", err)
 	}
-	if err := u.holder.Drain(t.Context(), c.look("n1")); err != nil {
+	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
 		t.Fatal(err)
 	}
 	endTurn(c, model.StepDone, model.StepLeaving, model.StepProbation)
 	if err := checkHealth(t, u); model.KindOf(err) != model.Unavailable {
 		t.Errorf("health before the post hook: %v, want Unavailable", err)
 	}
-	u.hooks = self.NewHooks(u.hooks.HookConfig) // as after a restart
-	u.hooks.Self.Version = "1.1.0"
+	u.Daemon.Hooks = &self.Hooks{Node: u.Node, HookPaths: u.Daemon.Hooks.HookPaths} // as after a restart
+	u.Daemon.Hooks.Self.Version = "1.1.0"
 	for range 3 {
-		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
+		if _, err := u.Daemon.Hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -111,7 +111,7 @@ func checkHealth(t *testing.T, u *Upgrader) error {
 			}
 		}
 	}()
-	_, err := u.health.Health(ctx)
+	_, err := u.health(ctx)
 	return err
 }
 
@@ -127,8 +127,8 @@ func TestDrainHook_Failure(t *testing.T) {
 	u := c.members["n1"].up
 	recorder, file := recordingHook(t)
 	var rested []int
-	u.hooks.HookPaths = self.HookPaths{Drain: script(t, `echo "the balancer says"; echo no >&2; exit 3`), Post: recorder}
-	u.hooks.Rest = func(failures int) time.Duration { rested = append(rested, failures); return 0 }
+	u.Daemon.Hooks.HookPaths = self.HookPaths{Drain: script(t, `echo "the balancer says"; echo no >&2; exit 3`), Post: recorder}
+	u.Daemon.Hooks.Rest = func(failures int) time.Duration { rested = append(rested, failures); return 0 }
 
 	for attempt := 1; attempt <= rollout.Attempts; attempt++ {
 		if attempt > 1 {
@@ -136,7 +136,7 @@ func TestDrainHook_Failure(t *testing.T) {
 			c.done(fsm.OpTurnClaim, fsm.TurnClaim{ID: stagedID, Member: "n1", Attempt: attempt})
 			c.done(fsm.OpTurnStep, fsm.TurnStep{ID: stagedID, Member: "n1", Attempt: attempt, From: model.StepClaimed, To: model.StepDraining})
 		}
-		if err := u.holder.Drain(t.Context(), c.look("n1")); err != nil {
+		if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 		want := model.StepWaiting
@@ -144,11 +144,11 @@ func TestDrainHook_Failure(t *testing.T) {
 			want = model.StepFailed
 		}
 		row := c.look("n1").Upgrade.Member("n1")
-		reason := "drain hook " + u.hooks.Drain + ": exit status 3: the balancer says no"
+		reason := "drain hook " + u.Daemon.Hooks.Drain + ": exit status 3: the balancer says no"
 		if row.Step != want || row.Reason != reason || process.lame {
 			t.Errorf("attempt %d: step %s, reason %q, lame duck: %t", attempt, row.Step, row.Reason, process.lame)
 		}
-		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
+		if _, err := u.Daemon.Hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -163,15 +163,15 @@ func TestDrainHook_Failure(t *testing.T) {
 func TestPostHook_FailureIsOnlyLogged(t *testing.T) {
 	c, _ := draining(t, model.Options{}, "n1", "n2", "n3")
 	u := c.members["n1"].up
-	u.hooks.HookPaths = self.HookPaths{Post: script(t, `echo no >&2; exit 1`)}
+	u.Daemon.Hooks.HookPaths = self.HookPaths{Post: script(t, `echo no >&2; exit 1`)}
 	for range 2 {
-		if _, err := u.hooks.BeforeDrain(t.Context(), c.look("n1").Upgrade); err != nil {
+		if _, err := u.Daemon.Hooks.BeforeDrain(t.Context(), c.look("n1").Upgrade); err != nil {
 			t.Fatal(err)
 		}
 	}
 	endTurn(c, model.StepDone, model.StepDraining, model.StepLeaving, model.StepProbation)
 	for range 2 {
-		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
+		if _, err := u.Daemon.Hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,12 +12,12 @@ import (
 func TestShutdown_RecordsNoFailure(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
-	u.candidate.Self.Image = "sha256:old"
+	u.Daemon.Candidate.Self.Image = "sha256:old"
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
 	c.done(fsm.OpUpgradeRun, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 
-	if err := u.candidate.Check(stopped, c.look("n1").Upgrade); err == nil {
+	if err := u.Daemon.Candidate.Check(stopped, c.look("n1").Upgrade); err == nil {
 		t.Error("an interrupted trial run returned no error")
 	}
 	p := c.look("n1")
@@ -28,7 +28,7 @@ func TestShutdown_RecordsNoFailure(t *testing.T) {
 	if row := c.look("n1").Upgrade.Member("n1"); row.Checked != 0 || len(row.Findings) > 0 {
 		t.Errorf("the record says %+v", row)
 	}
-	if err := u.candidate.Check(t.Context(), c.look("n1").Upgrade); err != nil {
+	if err := u.Daemon.Candidate.Check(t.Context(), c.look("n1").Upgrade); err != nil {
 		t.Fatal(err)
 	}
 	if row := c.look("n1").Upgrade.Member("n1"); row.Checked == 0 || len(row.Findings) == 0 {

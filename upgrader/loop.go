@@ -18,6 +18,7 @@ import (
 )
 
 const (
+	actLimit         = 10 * time.Second       // for one duty, unless it asks for more
 	retryDelay       = 100 * time.Millisecond // after an error
 	recoveryInterval = 5 * time.Second        // between recovery attempts while the store is stopped
 	idleInterval     = 5 * time.Second        // between passes while no upgrade is active
@@ -38,7 +39,7 @@ func (u *Upgrader) duties() []duty {
 		{"reconcile local files with the upgrade record", u.cleaner.Clean},
 		{"vote on a package that is being staged", u.attester.Attend},
 		{"start a scheduled upgrade", u.startDue},
-		{"run the post hook after its turn", u.hooks.AfterTurn},
+		{"run the post hook after its turn", u.Daemon.Hooks.AfterTurn},
 		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
 		{"enter or exit its host's maintenance", u.agent.Maintenance.Maintain},
 		{"stop or start services for an offline migration", u.keeper.Follow},
@@ -56,7 +57,7 @@ func (u *Upgrader) startDue(ctx context.Context, p ledger.Picture) (acted bool, 
 	if !u.Cluster.Leading() || !slices.ContainsFunc(p.Runs(), timed) {
 		return false, nil
 	}
-	p, err = u.look() // the starter needs the transcript, so that it writes each note once
+	p, err = u.Look() // the starter needs the transcript, so that it writes each note once
 	if err != nil {
 		return false, err
 	}
@@ -71,7 +72,7 @@ func (u *Upgrader) startDue(ctx context.Context, p ledger.Picture) (acted bool, 
 // Run is the main loop: read the record, take one action, write the result. It returns when ctx is
 // done.
 func (u *Upgrader) Run(ctx context.Context) error {
-	if err := u.trials.Clean(); err != nil {
+	if err := u.Daemon.Trials.Clean(); err != nil {
 		return err
 	}
 	for ctx.Err() == nil {
@@ -102,16 +103,9 @@ func (u *Upgrader) runOnce(ctx context.Context, duties []duty) {
 	}
 }
 
-func (u *Upgrader) look() (ledger.Picture, error) { return ledger.Ledger{Records: u.Store}.Look() }
-
-// glance is like look, without the transcripts and probes of the runs. Every member calls it for every change.
+// glance is like Look, without the transcripts and probes of the runs. Every member calls it for every change.
 func (u *Upgrader) glance() (ledger.Picture, error) {
 	return fsm.Read(u.Store, func(v *fsm.View) (ledger.Picture, error) { return ledger.Read(v.Brief()) })
-}
-
-func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
-	p, err := u.look()
-	return p.Daemon(), err
 }
 
 // pass is one iteration of the main loop: it reads the record once and performs at most one duty. If no duty
@@ -123,7 +117,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		return false, retryDelay // not in a cluster yet
 	}
 	if u.Store.Fault() != nil {
-		u.troubles.note(ctx, "continue after the store has stopped", u.follower.GoOn(ctx, p.Daemon()))
+		u.troubles.note(ctx, "continue after the store has stopped", u.Daemon.Follower.GoOn(ctx, p.Daemon()))
 		return false, recoveryInterval
 	}
 	if err != nil {
@@ -131,12 +125,12 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		return false, retryDelay
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
-	if u.Favor != nil && u.Cluster.Leading() {
+	if u.Cluster.Leading() {
 		ids := favored(p.Record())
 		for _, up := range p.Others {
 			ids = append(ids, favored(up)...)
 		}
-		u.Favor(ids)
+		u.Cluster.Favor(ids)
 	}
 	u.agent.Executor.Tend(p)
 	u.migrator.Heed(p)
@@ -176,7 +170,7 @@ func (u *Upgrader) report(ctx context.Context, p ledger.Picture) (acted bool, er
 		return false, nil
 	}
 	return true, crash.Point("report", func() error {
-		return u.propose(ctx, fsm.OpMemberReport, fsm.MemberReport{Member: self})
+		return u.Propose(ctx, fsm.OpMemberReport, fsm.MemberReport{Member: self})
 	})
 }
 
@@ -184,8 +178,8 @@ func (u *Upgrader) report(ctx context.Context, p ledger.Picture) (acted bool, er
 // reverted.
 func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	self := u.Self
-	self.Issues = u.Own.Issues()
-	if issue := u.lostBinary(p); issue != "" {
+	self.Issues = u.Daemon.Own.Issues()
+	if issue := u.Daemon.LostBinary(p); issue != "" {
 		self.Issues = append(self.Issues, issue)
 		if fsm.TypedState(p.Cluster) {
 			self.LostBinary = issue
@@ -193,9 +187,7 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	}
 	self.Issues = append(self.Issues, u.Keys.Issues()...)
 	self.Issues = append(self.Issues, u.keyRelay.Issues()...)
-	if u.Troubles != nil {
-		self.Issues = append(self.Issues, u.Troubles()...)
-	}
+	self.Issues = append(self.Issues, u.process.Issues()...)
 	if fsm.Gate(fsm.OpUpgradePass, p.Cluster) == nil {
 		self.Services = u.agent.Monitor.Reported(p.Members[self.ID].Services)
 		registered := func(in model.Instance) bool { return in.Registered }
@@ -218,14 +210,10 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	if before, known := p.Members[self.ID]; known {
 		self.Verdict, self.Observer = before.Verdict, before.Observer
 	}
-	v, found, err := u.Own.Records().Verdict()
+	v, found, err := u.Daemon.Own.Records().Verdict()
 	u.troubles.note(ctx, "read the verdict on its last attempt", err)
 	if err == nil && found && v.PutBack {
 		self.Verdict = &model.Verdict{Upgrade: v.Upgrade, Attempt: v.Attempt, Reason: v.Reason}
 	}
 	return self
-}
-
-func (u *Upgrader) propose(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.Ledger{Proposer: u.Cluster}.Propose(ctx, op, body)
 }

@@ -100,7 +100,7 @@ func anyCluster(t fataler, dir string, roll generator) *Upgrader {
 	if roll.problem("failed before", 6) {
 		p.cluster.Failed = map[string]string{p.archive.Digest: "it died three times"}
 	}
-	u := New(Config{Store: s, Cluster: p, Self: model.Member{ID: "n1"}})
+	u := New(Config{Store: s, Process: idleProcess{}, Cluster: p, Self: model.Member{ID: "n1"}})
 	do := func(op fsm.Op, body any) {
 		if a, err := p.soloCluster.Propose(context.Background(), fsm.New(op, body)); err != nil || a.Err() != nil {
 			t.Fatalf("%s: %v, %v", op, err, a.Err())
@@ -267,7 +267,7 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 func checkThenStart(t fataler, u *Upgrader, body []byte) (outcome string) {
 	ctx := context.Background()
 	report, malformed := u.Checker.Report(ctx, body)
-	before, err := u.look()
+	before, err := u.Look()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -282,7 +282,7 @@ func checkThenStart(t fataler, u *Upgrader, body []byte) (outcome string) {
 		checkRefusal(t, body, report, refusal)
 		return "refused"
 	}
-	after, err := u.look()
+	after, err := u.Look()
 	switch {
 	case err != nil:
 		t.Fatal(err)

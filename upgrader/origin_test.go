@@ -71,7 +71,7 @@ func TestRollbackBinary_SurvivesUnstage(t *testing.T) {
 		if err := u.cleaner.Sweep(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
-		_, err := u.Own.Kept(old)
+		_, err := u.Daemon.Own.Kept(old)
 		return err == nil
 	}
 	if !keeps() {
@@ -96,7 +96,7 @@ func TestRollbackBinary_SurvivesUnstage(t *testing.T) {
 	if err := u.cleaner.Sweep(t.Context(), p); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := u.Own.Kept(old); err == nil {
+	if _, err := u.Daemon.Own.Kept(old); err == nil {
 		t.Error("n1 keeps its previous binary after the cluster has reached its version")
 	}
 }
@@ -111,19 +111,19 @@ func TestRollbackBinary_KeptAcrossIntermediateVersion(t *testing.T) {
 	up.Turn = &model.Turn{Member: "n1", Attempt: 1}
 	p := c.look("n1")
 	p.Upgrade = up
-	if err := os.WriteFile(u.Own.Path, []byte("1.1.0"), 0o755); err != nil {
+	if err := os.WriteFile(u.Daemon.Own.Path, []byte("1.1.0"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := u.holder.Arm(t.Context(), p.Upgrade); !errors.Is(err, fsm.ErrConflict) { // the turn is not on record
+	if err := u.Daemon.Turn.Arm(t.Context(), p.Upgrade); !errors.Is(err, fsm.ErrConflict) { // the turn is not on record
 		t.Errorf("arm: %v", err)
 	}
-	if err := os.Remove(u.Own.Previous()); err != nil { // as the next swap does
+	if err := os.Remove(u.Daemon.Own.Previous()); err != nil { // as the next swap does
 		t.Fatal(err)
 	}
 	if err := u.cleaner.Sweep(t.Context(), p); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := u.Own.Kept(imageAt(t, path)); err != nil {
+	if _, err := u.Daemon.Own.Kept(imageAt(t, path)); err != nil {
 		t.Error(err)
 	}
 }
@@ -179,7 +179,7 @@ func TestHistory_AttemptsPerRun(t *testing.T) {
 	l.done(t, fsm.OpTurnClaim, fsm.TurnClaim{ID: "u", Member: "n1", Attempt: 1, Boot: "b"})
 	l.done(t, fsm.OpTurnStep, fsm.TurnStep{ID: "u", Member: "n1", Attempt: 1, From: model.StepClaimed, To: model.StepReverted})
 	l.done(t, fsm.OpUpgradeReverted, fsm.UpgradeReverted{ID: "u", Back: model.BackDone})
-	p, err := u.look()
+	p, err := u.Look()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,8 +213,8 @@ func TestRollback_PreviousBinaryLost(t *testing.T) {
 	if reports() {
 		t.Errorf("issues although the binary is kept: %q", c.look("n1").Members["n2"].Issues)
 	}
-	aside := u.Own.Previous() + ".aside"
-	if err := os.Rename(u.Own.Previous(), aside); err != nil {
+	aside := u.Daemon.Own.Previous() + ".aside"
+	if err := os.Rename(u.Daemon.Own.Previous(), aside); err != nil {
 		t.Fatal(err)
 	}
 	if !reports() {
@@ -224,7 +224,7 @@ func TestRollback_PreviousBinaryLost(t *testing.T) {
 	if err := by.Rollback(t.Context(), "admin"); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2 has lost its previous binary") {
 		t.Errorf("rolled back: %v", err)
 	}
-	if err := os.Rename(aside, u.Own.Previous()); err != nil {
+	if err := os.Rename(aside, u.Daemon.Own.Previous()); err != nil {
 		t.Fatal(err)
 	}
 	if reports() {

@@ -37,7 +37,7 @@ func TestIssues_OtherBuildRemedy(t *testing.T) {
 		t.Fatal(err)
 	}
 	reports("outside of the upgrade; bring every member to the same build of 1.1.0 with its package", command)
-	p, err := u.look()
+	p, err := u.Look()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestFinalState_AfterCatchUp(t *testing.T) {
 // params returns the tracking profile's params and the upgrade's history entry.
 func (l *soloCluster) params(t *testing.T, u *Upgrader) (now map[string]any, before report.PastUpgrade) {
 	t.Helper()
-	p, err := u.look()
+	p, err := u.Look()
 	if err == nil && p.Upgrade != nil {
 		now = report.Profile(p).Params
 	}

@@ -207,7 +207,7 @@ func TestPreflight_BackupRule(t *testing.T) {
 func TestNeeds_CountsSpaceForPackage(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
-	without, with := u.needs(control.PreflightQuestion{}), u.needs(control.PreflightQuestion{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
+	without, with := u.Daemon.Needs(control.PreflightQuestion{}), u.Daemon.Needs(control.PreflightQuestion{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
 	if with.Room-without.Room != 10<<20 || with.Memory != 5 || without.Room == 0 {
 		t.Errorf("%+v and %+v", without, with)
 	}
@@ -223,7 +223,7 @@ func TestStage_SameDiskCheckAsStart(t *testing.T) {
 	c.do(err)
 	measured := regexp.MustCompile(`\([0-9]+ MiB, `) // free space varies between calls
 	same := func(text string) string { return measured.ReplaceAllString(text, "(N MiB, ") }
-	got, started := u.spaceRefusals(p.Upgrade.Archive), same(strings.Join(preflight.Refusals(found), "\n"))
+	got, started := u.Daemon.SpaceRefusals(p.Upgrade.Archive), same(strings.Join(preflight.Refusals(found), "\n"))
 	if len(got) != 1 || !strings.Contains(started, "name-of-n1: "+same(got[0])) || !strings.HasPrefix(got[0], "not enough free disk space") {
 		t.Errorf("a stage says %q, a start %q", got, started)
 	}

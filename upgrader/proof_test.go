@@ -26,6 +26,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/self"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
@@ -41,7 +42,7 @@ type fleet struct {
 
 // fakeNode is one member's Cluster in a fleet.
 type fakeNode struct {
-	Cluster
+	nodetest.NoCluster
 	fleet   *fleet
 	up      *Upgrader
 	down    bool
@@ -177,7 +178,7 @@ func (c *fleet) addMember(id, kept string) *fakeNode {
 			c.t.Fatal(err)
 		}
 	}
-	node.up = New(Config{Store: s, Cluster: node, Own: own, DataDir: data, Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler),
+	node.up = New(Config{Store: s, Process: idleProcess{}, Cluster: node, Own: own, DataDir: data, Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler),
 		Self: model.Member{ID: id, Name: "name-of-" + id, Version: "1.1.0", Image: "sha256:new", Platform: platform()},
 		Launch: binary.Invocation{Argv: []string{"theseusd", "--data-dir", data, "--listen", "127.0.0.1:0",
 			"--raft-listen", "127.0.0.1:0", "--advertise", "127.0.0.1"}}})
@@ -195,14 +196,14 @@ func (c *fleet) done(op fsm.Op, body any) {
 func (c *fleet) keepCopy(id string) {
 	c.t.Helper()
 	u := c.members[id].up
-	if err := u.candidate.KeepCopy(c.t.Context(), c.look(id)); err != nil {
+	if err := u.Daemon.Candidate.KeepCopy(c.t.Context(), c.look(id)); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
 func (c *fleet) look(id string) ledger.Picture {
 	c.t.Helper()
-	p, err := c.members[id].up.look()
+	p, err := c.members[id].up.Look()
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -249,9 +250,9 @@ func TestCanary_RollbackTest(t *testing.T) {
 		before                   func(*fleet)
 	}{
 		{"replay matches", good, "", "is proven, commands replayed: 2", nil},
-		{"previous binary missing", good, "was not kept", "", func(c *fleet) { c.do(os.Remove(c.members["n1"].up.Own.Previous())) }},
+		{"previous binary missing", good, "was not kept", "", func(c *fleet) { c.do(os.Remove(c.members["n1"].up.Daemon.Own.Previous())) }},
 		{"previous binary replaced", good, "expected sha256:", "", func(c *fleet) {
-			path := c.members["n1"].up.Own.Previous()
+			path := c.members["n1"].up.Daemon.Own.Previous()
 			c.do(errors.Join(os.Remove(path), os.WriteFile(path, []byte("another"), 0o755)))
 		}},
 		{"older self-check format", oldSelfCheck(t, dir, good), "", "is not proven, commands replayed: 0 (records only, no replay", nil},
@@ -287,7 +288,7 @@ func TestCanary_RollbackTest(t *testing.T) {
 				one.before(c)
 			}
 			leader := c.members["n2"].up
-			found, got, err := leader.canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade)
+			found, got, err := leader.Daemon.Canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -316,10 +317,10 @@ func (c *fleet) do(err error) {
 func TestCanary_RollbackTestErrors(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.members["n1"].down = true
-	if found, _, err := c.members["n2"].up.canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade); err == nil {
+	if found, _, err := c.members["n2"].up.Daemon.Canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade); err == nil {
 		t.Errorf("found %q", found)
 	}
-	if _, _, err := c.members["n2"].up.canary.Rollback(t.Context(), "n2", &model.Upgrade{ID: "another"}); model.KindOf(err) != model.Conflict {
+	if _, _, err := c.members["n2"].up.Daemon.Canary.Rollback(t.Context(), "n2", &model.Upgrade{ID: "another"}); model.KindOf(err) != model.Conflict {
 		t.Errorf("asked for another upgrade: %v", err)
 	}
 }
@@ -390,7 +391,7 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 		t.Errorf("the copy is as of %d, %v, not %d", at, err, c.index)
 	}
 	c.done(fsm.OpParamSet, set("1"))
-	u.candidate.Trials = self.NewTrialRunner(u.trials.TrialConfig) // as after a restart
+	u.Daemon.Candidate.Trials = &self.TrialRunner{Node: u.Node, Argv: u.Daemon.Trials.Argv, Tried: u.Daemon.Trials.Tried} // as after a restart
 	c.keepCopy("n1")
 	if again, err := indexOf(c.copyOf("n1")); err != nil || again != at {
 		t.Errorf("it was copied again, as of %d, %v", again, err)
@@ -404,9 +405,9 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 		c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 		return c.look("n1")
 	}} {
-		u.candidate.Trials = self.NewTrialRunner(u.trials.TrialConfig)
+		u.Daemon.Candidate.Trials = &self.TrialRunner{Node: u.Node, Argv: u.Daemon.Trials.Argv, Tried: u.Daemon.Trials.Tried}
 		c.keepCopy("n1")
-		c.do(u.candidate.KeepCopy(t.Context(), over()))
+		c.do(u.Daemon.Candidate.KeepCopy(t.Context(), over()))
 		c.wantCopies("n1")
 		if n := u.Store.Log().Retained(); n != 0 {
 			t.Errorf("%d entries of the log are retained after the end", n)
@@ -418,7 +419,7 @@ func TestKeepCopy_SkippedAfterUpgradeStarts(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	p := c.look("n1")
 	p.Upgrade.Phase = model.PhaseRolling
-	c.do(c.members["n1"].up.candidate.KeepCopy(t.Context(), p))
+	c.do(c.members["n1"].up.Daemon.Candidate.KeepCopy(t.Context(), p))
 	c.wantCopies("n1")
 }
 
@@ -455,3 +456,10 @@ func TestCheck_ReportsEveryMember(t *testing.T) {
 		}
 	}
 }
+
+// idleProcess is a daemon without warnings, and with good settings.
+type idleProcess struct{ Process }
+
+func (idleProcess) Issues() []string       { return nil }
+func (idleProcess) NextStart() []string    { return nil }
+func (idleProcess) PendingEdits() []string { return nil }

@@ -14,17 +14,21 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
+// failingUnpacker is a self.Unpacker whose every call fails.
+type failingUnpacker struct{ err error }
+
+func (f failingUnpacker) Extract(context.Context, model.Archive) (string, error) { return "", f.err }
+func (f failingUnpacker) Vouched(context.Context, model.Archive) error           { return f.err }
+
 func TestPrepareSwap_DiskFull(t *testing.T) {
 	t.Parallel() // it sleeps between retries
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	c.done(fsm.OpTurnGrant, fsm.TurnRef{ID: stagedID, Member: "n1", Attempt: 1})
-	holder := c.members["n1"].up.holder
+	holder := c.members["n1"].up.Daemon.Turn
 	arm := func(cause error) model.Step {
-		holder.Extract = func(context.Context, model.Archive) (string, error) {
-			return "", &fs.PathError{Op: "write", Path: "/bin/part-" + rand.Text(), Err: cause}
-		}
+		holder.Candidate = failingUnpacker{err: &fs.PathError{Op: "write", Path: "/bin/part-" + rand.Text(), Err: cause}}
 		if err := holder.Arm(t.Context(), c.look("n1").Upgrade); errors.Is(cause, syscall.ENOSPC) != errors.Is(err, cause) {
 			t.Errorf("%v: ends with %v", cause, err)
 		} else if errors.Is(err, cause) && strings.Contains(err.Error(), "part-") {
@@ -40,7 +44,7 @@ func TestPrepareSwap_DiskFull(t *testing.T) {
 	if arm(syscall.ENOSPC); c.index != before {
 		t.Errorf("the same obstacle was recorded again")
 	}
-	holder.Extract = func(context.Context, model.Archive) (string, error) { return "", syscall.EAGAIN }
+	holder.Candidate = failingUnpacker{err: syscall.EAGAIN}
 	if err := holder.Arm(t.Context(), c.look("n1").Upgrade); !errors.Is(err, syscall.EAGAIN) || c.look("n2").Upgrade.Member("n1").Step != model.StepWaiting {
 		t.Errorf("a transient error ended the turn: %v", err)
 	}

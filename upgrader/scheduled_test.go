@@ -13,12 +13,13 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // soloCluster is a cluster of one leader, which applies proposals directly to its store.
 type soloCluster struct {
-	Cluster
+	nodetest.NoCluster
 	store *store.Store
 	index uint64
 	down  error // returned by Call
@@ -54,7 +55,7 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 		}
 	})
 	l := &soloCluster{store: s}
-	u := New(Config{Store: s, Cluster: l})
+	u := New(Config{Store: s, Process: idleProcess{}, Cluster: l})
 	archive := model.Archive{Digest: "ab", Version: "1.1.0"}
 	for _, c := range []fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
@@ -74,13 +75,13 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 // startDue runs the starter once, without a retry delay.
 func startDue(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	t.Helper()
-	u.starter = control.NewStarter(u.starter.AutostartConfig)
+	u.starter = &control.Starter{Node: u.Node, Checker: u.Checker, Now: u.starter.Now}
 	p, err := u.glance()
 	if err == nil {
 		acted, err = u.startDue(t.Context(), p)
 	}
 	if err == nil {
-		p, err = u.look()
+		p, err = u.Look()
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +114,7 @@ func TestSchedule_RetryDelay(t *testing.T) {
 	startDue(t, u)
 	u.starter.Now = func() time.Time { return before }
 	l.down = nil
-	p, err := u.look()
+	p, err := u.Look()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,23 +13,20 @@ import (
 	"github.com/theseusd/theseus/host/rootcall"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/self"
 	servicejob "github.com/theseusd/theseus/upgrader/service"
 )
 
 // openServices creates the agent for this host's services.
-func (u *Upgrader) openServices() {
-	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
+func (u *Upgrader) openServices(root string) {
+	here := host.Config{Root: root, Member: u.Self.Name, Trust: u.Keys.Now}
 	calls := rootcall.Open(here)
-	u.agent = wiring.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp, Removed: u.removed,
-		ServiceRoot:  u.ServiceRoot,
+	u.agent = wiring.New(&local.Config{Node: u.Node, Host: calls, System: calls, Offline: calls, ServiceRoot: root,
+		Package: u.trustedArchive, Stamp: calls.Stamp,
 		PackageStamp: func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
 		PackageSources: func(ctx context.Context) map[string]string {
 			manager, err := calls.PackageManager(ctx)
@@ -45,8 +42,7 @@ func (u *Upgrader) openServices() {
 	u.keeper = servicejob.NewKeeper(u.agent.Executor, calls)
 	u.Migrations.OnHosts = u.migrator.Migrate
 	u.keyRelay = &servicejob.KeyRelay{Agent: u.agent.Services, Host: here}
-	u.root = self.NewRootWatcher(self.RootConfig{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
-		Package: func(digest string) (io.ReaderAt, error) { return u.Store.Archive(digest) }, Wake: u.loop.Wake, Log: u.Log})
+	u.root = self.NewRootWatcher(u.Node, root, calls)
 }
 
 // WatchServices probes this host and its services, relays the cluster's key lists to the services, and has the
@@ -85,22 +81,6 @@ func (u *Upgrader) trustedArchive(ctx context.Context, a model.Archive) (io.Read
 		return nil, fmt.Errorf("open its copy of the archive: %w", err)
 	}
 	return archive, u.Keys.Check(ctx, a)
-}
-
-// unpack extracts this member's part of a package, and returns the reasons for a failure.
-func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
-	if !kind.OfArchive(a).MovesCluster {
-		return u.agent.Services.Unpack(ctx, a)
-	}
-	return u.candidate.Unpack(ctx, a)
-}
-
-// try runs the upgrade's trial run on this member, without recording the result.
-func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) preflight.TrialResult {
-	if kind.Of(up).MovesCluster {
-		return u.candidate.Try(ctx, up)
-	}
-	return u.agent.Executor.KindOf(up).Try(ctx, up)
 }
 
 // NetworkAtRisk reports whether the member with a data directory is in a turn that may have damaged its host's network.

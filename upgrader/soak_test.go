@@ -37,7 +37,7 @@ func finishedUpgrade(t *testing.T, o model.Options) (*Upgrader, *soloCluster) {
 	l.done(t, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: o, Members: []model.Progress{{ID: "n1", Step: model.StepDone, From: "1.0.0", Image: sample.OldImage}}})
 	l.runs(t, "n1", "1.1.0", sample.NewImage)
 	l.done(t, fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u", From: model.PhaseChecking, To: model.PhaseFinished})
-	return New(Config{Store: s, Cluster: l}), l
+	return New(Config{Store: s, Process: idleProcess{}, Cluster: l}), l
 }
 
 func (l *soloCluster) done(t *testing.T, op fsm.Op, body any) {
@@ -78,7 +78,7 @@ func TestSoak_OperatorRequests(t *testing.T) {
 			if c.refusal == "" && err != nil || c.refusal != "" && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.refusal)) {
 				t.Errorf("%v, want %q", err, c.refusal)
 			}
-			if p, err := u.look(); err != nil || p.Cluster.Version != c.version {
+			if p, err := u.Look(); err != nil || p.Cluster.Version != c.version {
 				t.Errorf("the cluster is at %s (%v), want %s", p.Cluster.Version, err, c.version)
 			}
 		})
@@ -92,7 +92,7 @@ func TestRollback_StatusIsWorking(t *testing.T) {
 	if err := u.Control.Rollback(t.Context(), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	p, err := u.look()
+	p, err := u.Look()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestRollback_StatusIsWorking(t *testing.T) {
 func TestRollback_OfferedOnlyIfPossible(t *testing.T) {
 	u, l := finishedUpgrade(t, model.Options{Soak: time.Hour})
 	for _, want := range []string{"it can be rolled back", "it cannot be rolled back: n2 already ran a later version than 1.0.0"} {
-		p, err := u.look()
+		p, err := u.Look()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,7 +169,7 @@ func TestStage_RefusedUntilCompleted(t *testing.T) {
 					t.Errorf("complete what was unstaged: %v", err)
 				}
 			}
-			if p, err := u.look(); err != nil || !c.late && p.Upgrade == nil {
+			if p, err := u.Look(); err != nil || !c.late && p.Upgrade == nil {
 				t.Errorf("the upgrade was deleted: %v", err)
 			}
 		})

@@ -81,10 +81,11 @@ func (leading) Leadership() <-chan struct{} { return nil }
 
 // runJobs has n1 run the cluster's jobs until the test ends.
 func (c *fleet) runJobs() *jobs.Runner {
-	node := c.members["n1"]
-	node.up.Self.Boot = "boot"
-	r := jobs.New(jobs.Config{Store: node.up.Store, Cluster: leading{node}, Self: node.up.Self,
-		Migrate: node.up.Migrations.Migrate, Carried: node.up.Migrations.Carried, Log: node.up.Log})
+	m := c.members["n1"]
+	m.up.Self.Boot = "boot"
+	n := *m.up.Node
+	n.Cluster = leading{m}
+	r := jobs.New(jobs.Config{Node: &n, Migrate: m.up.Migrations.Migrate, Carried: m.up.Migrations.Carried})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error)
 	go func() { done <- r.Run(ctx) }()

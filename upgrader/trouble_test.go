@@ -68,7 +68,7 @@ func TestLoop_BacksOffWhenRefused(t *testing.T) {
 		u := node.up
 		u.Cluster = leading{node}
 		refused := duty{what: "propose it", do: func(ctx context.Context, _ ledger.Picture) (bool, error) {
-			return true, u.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: "gone"})
+			return true, u.Propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: "gone"})
 		}}
 		began := time.Now()
 		for range 21 {

@@ -1,7 +1,6 @@
 package upgrader
 
 import (
-	"context"
 	"errors"
 	"os"
 	"strings"
@@ -18,11 +17,11 @@ func TestPrepareSwap_RevokedKey(t *testing.T) {
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	c.done(fsm.OpTurnGrant, fsm.TurnRef{ID: stagedID, Member: "n1", Attempt: 1})
 	up := c.members["n1"].up
-	if err := os.WriteFile(up.Own.Next("sha256:new"), []byte("executable"), 0o755); err != nil {
+	if err := os.WriteFile(up.Daemon.Own.Next("sha256:new"), []byte("executable"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	up.holder.Vouched = func(context.Context, model.Archive) error { return errors.New("it is signed by nobody") }
-	if err := up.holder.Arm(t.Context(), c.look("n1").Upgrade); err != nil {
+	up.Daemon.Turn.Candidate = failingUnpacker{errors.New("it is signed by nobody")}
+	if err := up.Daemon.Turn.Arm(t.Context(), c.look("n1").Upgrade); err != nil {
 		t.Fatal(err)
 	}
 	if row := c.look("n2").Upgrade.Member("n1"); row.Step != model.StepFailed || !strings.Contains(row.Reason, "signed by nobody") {

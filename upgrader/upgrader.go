@@ -2,10 +2,7 @@ package upgrader
 
 import (
 	"context"
-	"crypto"
-	"crypto/x509"
 	"encoding/json"
-	"io"
 	"log/slog"
 	"time"
 
@@ -14,65 +11,21 @@ import (
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
-	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/backup"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/drive"
-	"github.com/theseusd/theseus/upgrader/jobs"
-	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/migrate"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/notify"
 	patchjob "github.com/theseusd/theseus/upgrader/patch"
+	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/receipt"
-	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/self"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 	servicejob "github.com/theseusd/theseus/upgrader/service"
 	"github.com/theseusd/theseus/upgrader/stage"
 )
-
-// Cluster is the upgrader's interface to the cluster. Every call may be repeated.
-type Cluster interface {
-	// Propose commits a command and returns once it is applied locally. A repeated command gets the
-	// same answer and is not applied twice.
-	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// Note adds an audit line for a user's action that has no command.
-	Note(ctx context.Context, class model.AuditClass, what string) error
-	// ProposeChunk commits a chunk of a package.
-	ProposeChunk(ctx context.Context, c fsm.Chunk) error
-	// ReadIndex waits until the local store has every commit from before the call.
-	ReadIndex(ctx context.Context) error
-
-	Leading() bool
-	Leadership() <-chan struct{}
-	HandOver(ctx context.Context, to string) error
-	Voters() []string
-	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
-	Unable() map[string]string
-	// NoLeader returns why this member knows no leader, with a remedy, or "" if it knows one.
-	NoLeader() string
-	// SkipWithOthers makes this member's next start skip the entry at which its store stopped, if a
-	// majority of the others has skipped it.
-	SkipWithOthers(ctx context.Context) (bool, error)
-	// Ping returns an error unless a member answers.
-	Ping(ctx context.Context, member string) error
-
-	// Purposed creates a key that the cluster's CA certifies for one purpose, given as a URI.
-	Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error)
-	// Compact drops old log entries, including the stubs of package chunks. trailing is the number of
-	// newest entries to keep.
-	Compact(ctx context.Context, trailing uint64) error
-	// Call calls a member, possibly this one, over the member port.
-	Call(ctx context.Context, member, path string, in, out any) error
-	// Handle registers the handler for a Call path.
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-	// Fetch requests a byte stream from another member. The caller closes the body.
-	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
-	// HandleStream registers the handler for a Fetch path.
-	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
-}
 
 // Pulse receives the loop's heartbeats, and is notified before a swap.
 type Pulse interface {
@@ -80,11 +33,18 @@ type Pulse interface {
 	self.Watcher
 }
 
-// Config holds an Upgrader's dependencies.
+// Process is the daemon around the Upgrader.
+type Process interface {
+	self.Process
+	// Issues returns the warnings that the process adds to the member's report.
+	Issues() []string
+}
+
+// Config holds what the daemon gives to an Upgrader.
 type Config struct {
 	Store   *store.Store
-	Cluster Cluster
-	Process self.Process
+	Cluster node.Cluster
+	Process Process
 	Own     *binary.Own   // this member's binary on disk
 	Trust   staging.Trust // the signing keys configured on this host
 	Limits  archivefile.Limits
@@ -97,18 +57,6 @@ type Config struct {
 	ServiceRoot string
 	// Access gives migrations access to this member's API.
 	Access migrate.Access
-	// Troubles, if set, returns process issues to add to the member's report.
-	Troubles func() []string
-	// Favor, if set, is called on the leader with the members that need the log without delay.
-	Favor func(members []string)
-	// InContact, if set, reports on the leader whether a member answers its heartbeats and has announced no fault.
-	InContact func(member string) bool
-	// NextStart, if set, returns the problems that a re-execution would have with the current settings.
-	NextStart func() []string
-	// PendingEdits, if set, returns those problems of NextStart that the running process does not have. They
-	// hold up every re-execution.
-	PendingEdits func() []string
-
 	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
 	// Shapes, if set, returns the types of this version's API responses, for the canary test.
@@ -118,11 +66,13 @@ type Config struct {
 	Log    *slog.Logger
 }
 
-// Upgrader carries out upgrades on one member.
+// Upgrader carries out the three jobs on one member.
 type Upgrader struct {
-	Config
+	*node.Node
 
 	// The following fields are used by the daemon's API and jobs.
+	Daemon     *self.Job
+	Hosts      *patchjob.Service
 	Keys       *stage.Keys
 	Backups    *backup.Keeper
 	Uploads    *stage.Receiver
@@ -135,34 +85,27 @@ type Upgrader struct {
 	Conversion *self.Converter
 	Notifier   *notify.Sender
 	Restarts   *self.Restarter
-	Hosts      *patchjob.Service
 
-	loop   *LoopClock
-	health *Health
+	process Process
+	loop    *loopClock
 
 	// The following fields are used by the main loop; see duties.
-	cleaner  *Cleaner
+	cleaner  *cleaner
 	attester *stage.Attester
 	starter  *control.Starter
-	hooks    *self.Hooks
 	driver   *drive.Driver
-	follower *self.Follower
 	troubles *troubles
 
-	agent     *wiring.Agent
-	migrator  *servicejob.Migrator
-	pruner    *servicejob.Pruner
-	keeper    *servicejob.Keeper
-	keyRelay  *servicejob.KeyRelay
-	root      *self.RootWatcher
-	trials    *self.TrialRunner
-	candidate *self.Examiner
-	holder    *self.Turn
-	canary    *self.Canary
-	comparer  *drive.Comparer
-	prober    *receipt.Prober
-	receipts  *receipt.Maker
-	timeline  receipt.Timeline
+	agent    *wiring.Agent
+	migrator *servicejob.Migrator
+	pruner   *servicejob.Pruner
+	keeper   *servicejob.Keeper
+	keyRelay *servicejob.KeyRelay
+	root     *self.RootWatcher
+	comparer *drive.Comparer
+	prober   *receipt.Prober
+	receipts *receipt.Maker
+	timeline receipt.Timeline
 }
 
 // CompareRecords periodically compares the members' records until ctx is done.
@@ -180,84 +123,68 @@ func (u *Upgrader) ProbeOthers(ctx context.Context) error { return u.prober.Run(
 // New returns an Upgrader and registers its handlers for calls from other members. Call Run to
 // start it.
 func New(c Config) *Upgrader {
-	backups := backup.New(backup.Config{Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Self: c.Self, DataDir: c.DataDir, Log: c.Log})
-	u := &Upgrader{Config: c, Backups: backups, loop: NewLoopClock(c.Pulse), troubles: newTroubles(c.Log),
-		timeline: receipt.Timeline{Self: c.Self.ID, Recorder: c.Traces}}
-	u.hooks = self.NewHooks(self.HookConfig{HookPaths: c.Hooks, Records: c.Store, Cluster: c.Cluster, Self: c.Self, DataDir: c.DataDir,
-		Rest: jobs.Backoff, Busy: u.loop.Busy, Log: c.Log})
-	u.health = NewHealth(HealthConfig{Self: c.Self, Store: c.Store, Cluster: c.Cluster, Loop: u.loop, Posted: u.hooks.Posted})
-	u.comparer = drive.NewComparer(drive.CompareConfig{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.lookAtDaemon, Log: c.Log})
-	u.prober = receipt.NewProber(receipt.ImpactConfig{Self: c.Self, Cluster: c.Cluster, Connect: c.Connect, Capabilities: u.capabilities, Log: c.Log})
-	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
-	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: notify.NewPoster(), Log: c.Log})
-	u.Status = control.NewStatus(control.StatusConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
-		Actions:    func(p ledger.Picture) []view.Action { return u.Control.Actions(p) },
-		Companions: func(p ledger.Picture) []string { return u.agent.Services.Companions(p) },
-		Calls:      func(now time.Time) ([]model.OperatorCall, error) { return u.Hosts.Calls(now) },
-		Host:       func() *model.HostStatus { return u.agent.Inventory.HostStatus() },
-		Instances:  func() ([]model.Instance, bool) { return u.agent.Monitor.Instances() }})
-	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
-		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
-	u.Conversion = self.NewConverter(self.ConvertConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
-	u.Keys = stage.NewKeys(stage.TrustConfig{Own: c.Trust, Records: c.Store, Package: u.pkg})
-	u.openExecutables()
-	u.openServices()
-	u.Restarts = self.NewRestarter(self.RestartConfig{Self: c.Self, Records: restartable{u}, Cluster: c.Cluster, Daemon: restartable{u}, Log: c.Log})
-	u.Checker = control.NewChecker(u.readiness())
-	admitted := stage.NewAdmission(stage.AdmissionConfig{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
-	u.Uploads = stage.NewReceiver(stage.UploadConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
-		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.spaceRefusals, Completed: admitted.Completed, Log: c.Log})
-	u.openDuties()
-	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
-		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell, Ping: c.Cluster.Ping, Started: u.agent.Services.Started})
-	u.Hosts = &patchjob.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
-		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: patchjob.Firing, PrometheusUptime: patchjob.SourceUptime,
-		PrometheusReach: patchjob.ExamineQuery, PrometheusBacking: patchjob.SurveyBacking, Peers: c.Cluster, Log: c.Log}
-	local.Handle(c.Cluster, patchjob.PathAlertTest, u.Hosts.AnswerAlertTest)
-	u.Notifier.Hosts = u.Hosts
-	u.Verifier = &control.Verifier{VerifyConfig: control.VerifyConfig{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
-		Services: u.agent.Services, Hosts: u.agent.Services}}
-	u.Absence = &control.StopJudge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}
-	c.Cluster.Handle(control.PathStanding, u.answerStanding)
-	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)
+	loop := newLoopClock(c.Pulse)
+	n := &node.Node{Self: c.Self, Records: c.Store, Store: c.Store, Cluster: c.Cluster, Loop: loop, DataDir: c.DataDir,
+		Limits: c.Limits, Log: c.Log}
+	u := &Upgrader{Node: n, process: c.Process, loop: loop, troubles: newTroubles(c.Log)}
+	u.Keys = &stage.Keys{Node: n, Own: c.Trust}
+	u.Backups = backup.New(n)
+	u.Migrations = &migrate.Runner{Node: n, Access: c.Access}
+	u.comparer = drive.NewComparer(n)
+	u.openDaemon(c)
+	u.openServices(c.ServiceRoot)
+	u.openEngine()
+	u.openHosts()
+	u.openReports(c.Traces)
+	n.Cluster.Handle(peer.PathHealth, func(ctx context.Context, _ json.RawMessage) (any, error) { return u.health(ctx) })
+	n.Cluster.Handle(control.PathStanding, u.answerStanding)
 	return u
 }
 
-// openExecutables creates the components that fetch, test and swap binaries.
-func (u *Upgrader) openExecutables() {
-	c := u.Config
-	releases := self.NewReleases(self.CatchupConfig{Ledger: ledger.Ledger{Records: c.Store, Proposer: c.Cluster}, Peers: c.Cluster, Self: c.Self, Trust: u.Keys.Now,
-		DataDir: c.DataDir, Package: u.pkg, Extract: c.Own.Extract})
-	u.trials = self.NewTrialRunner(self.TrialConfig{Records: c.Store, DataDir: c.DataDir, Self: c.Self, Argv: c.Launch.Argv,
-		Tried: func(r binary.SelfCheckReport) error { return c.Own.Records().Tried(r) }, // the watcher uses the report to judge the new binary's start
-		Busy:  u.loop.Busy, Log: c.Log})
-	u.candidate = self.NewExaminer(self.CandidateConfig{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
-		Package: u.pkg, Vouch: u.Keys.Vouch, Fetch: releases.Fetch})
-	u.canary = self.NewCanary(self.CanaryConfig{Self: c.Self, Cluster: c.Cluster, Records: c.Store, Trials: u.trials, Kept: c.Own.Kept, Shapes: c.Shapes})
-	exchange := self.Exchange{Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch,
-		Member: c.Self.ID, DataDir: c.DataDir, PendingEdits: c.PendingEdits, Log: c.Log}
-	u.holder = self.NewTurn(self.TurnConfig{Exchange: exchange, Self: c.Self, Cluster: c.Cluster, Hooks: u.hooks,
-		Extract: u.candidate.Extract, Vouched: u.Keys.Check, KeptReads: u.canary.KeptReads})
-	u.follower = &self.Follower{Store: c.Store, Releases: releases, Exchange: exchange, SkipWithOthers: c.Cluster.SkipWithOthers, TryExecutable: u.candidate.TryExecutable,
-		CheckSettings: exchange.CheckSettings,
-		Busy:          func() { u.loop.Busy(u.trials.Limit() + stage.AttestLimit) }, Log: c.Log}
+// openDaemon creates the job that upgrades Theseus itself.
+func (u *Upgrader) openDaemon(c Config) {
+	u.Daemon = self.New(self.Exchange{Node: u.Node, Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch}, u.Keys, c.Hooks)
+	u.prober = receipt.NewProber(u.Node, c.Connect, u.Daemon.Capabilities)
+	u.Daemon.Backups = u.Backups
+	u.Daemon.Migrations = u.Migrations
+	u.Daemon.Prober = u.prober
+	u.Daemon.Canary.Shapes = c.Shapes
+	u.Conversion = u.Daemon.Converter
+	u.Restarts = u.Daemon.Restarter
 }
 
-// openDuties creates the components behind the loop's duties.
-func (u *Upgrader) openDuties() {
-	c := u.Config
-	u.cleaner = NewCleaner(CleanupConfig{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
-		Others:    []Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy, u.root.Keep},
-		Receiving: u.Uploads.Holds, Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
-	u.attester = stage.NewAttester(stage.AttestConfig{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
-		Admitted: u.Uploads.Holds, Room: u.spaceRefusals, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
-	u.starter = control.NewStarter(control.AutostartConfig{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
-		Obstacles: func(ctx context.Context, p ledger.Picture, o control.StartRequest) (model.Options, []model.Finding, error) {
-			return u.Checker.Obstacles(ctx, p, o, control.Quickly)
-		}})
-	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent.Executor,
-		Apart: u.comparer.Apart, InContact: c.InContact,
-		Near: u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
+// openEngine creates the parts that stage, check, start and drive every kind of run.
+func (u *Upgrader) openEngine() {
+	n, services := u.Node, u.agent.Services
+	u.Checker = &control.Checker{Node: n, Comparer: u.comparer, Migrator: u.Migrations, Jobs: jobChecks{u}}
+	u.Checker.Listen()
+	u.Uploads = stage.NewReceiver(&stage.Admission{Node: n, Keys: u.Keys, Members: u.Checker}, u.Daemon.SpaceRefusals)
+	u.attester = &stage.Attester{Node: n, Uploads: u.Uploads, Unpack: u.unpack}
+	u.cleaner = &cleaner{Job: u.Daemon, uploads: u.Uploads, root: u.root}
+	u.starter = &control.Starter{Node: n, Checker: u.Checker, Now: time.Now}
+	u.driver = drive.New(drive.Config{Node: n, Daemon: u.Daemon, Services: u.agent.Executor, Apart: u.comparer.Apart,
+		Near: u.Daemon.Near, Now: time.Now})
+	u.Control = &control.Service{Node: n, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
+		Deleted: u.cleaner.Dropped, Unwell: services.Unwell, Started: services.Started}
+	u.Verifier = &control.Verifier{Node: n, Canary: u.Daemon.Canary, Comparer: u.comparer, Services: services}
+	u.Absence = &control.StopJudge{Node: n, Services: services}
+}
+
+// openHosts creates the job that patches and reboots hosts.
+func (u *Upgrader) openHosts() {
+	u.Hosts = &patchjob.Service{Node: u.Node, Checker: u.Checker, Agents: u.agent.Hosts(), Prometheus: patchjob.Firing,
+		PrometheusUptime: patchjob.SourceUptime, PrometheusReach: patchjob.ExamineQuery, PrometheusBacking: patchjob.SurveyBacking}
+	node.Handle(u.Cluster, patchjob.PathAlertTest, u.Hosts.AnswerAlertTest)
+}
+
+// openReports creates the parts that tell people about runs.
+func (u *Upgrader) openReports(traces *trace.Recorder) {
+	u.Status = &control.Status{Node: u.Node, Comparer: u.comparer, Companions: u.agent.Services.Companions,
+		Calls: u.Hosts.Calls, Host: u.agent.Inventory.HostStatus, Instances: u.agent.Monitor.Instances}
+	u.receipts = &receipt.Maker{Node: u.Node}
+	u.timeline = receipt.Timeline{Self: u.Self.ID, Recorder: traces}
+	u.Notifier = notify.New(u.Node, notify.NewPoster(), u.Hosts)
+	u.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)
 }
 
 // Stalled reports whether the main loop hangs. The member may still serve requests, but cannot take

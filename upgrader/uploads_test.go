@@ -16,17 +16,18 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // newReceiver returns the upload receiver of a cluster of one.
 func newReceiver(t *testing.T) *stage.Receiver {
-	return newReceiverWith(t, func(l *soloCluster) Cluster { return l })
+	return newReceiverWith(t, func(l *soloCluster) node.Cluster { return l })
 }
 
 // newReceiverWith is like newReceiver, but wraps the cluster with others.
-func newReceiverWith(t *testing.T, others func(*soloCluster) Cluster) *stage.Receiver {
+func newReceiverWith(t *testing.T, others func(*soloCluster) node.Cluster) *stage.Receiver {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -36,7 +37,7 @@ func newReceiverWith(t *testing.T, others func(*soloCluster) Cluster) *stage.Rec
 	l := &soloCluster{store: s}
 	l.done(t, fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	l.runs(t, "n1", "1.0.0", sample.OldImage)
-	return New(Config{Store: s, Cluster: others(l), Self: model.Member{ID: "n1", Name: "n1"}, DataDir: t.TempDir(), Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler)}).Uploads
+	return New(Config{Store: s, Process: idleProcess{}, Cluster: others(l), Self: model.Member{ID: "n1", Name: "n1"}, DataDir: t.TempDir(), Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler)}).Uploads
 }
 
 // part returns a request with one part of a user's ten-byte upload.
@@ -88,7 +89,7 @@ func (partialPeer) Fetch(context.Context, string, string, any) (io.ReadCloser, i
 }
 
 func TestUpload_TotalSizeMustMatchAcrossMembers(t *testing.T) {
-	r := newReceiverWith(t, func(l *soloCluster) Cluster { return partialPeer{l} })
+	r := newReceiverWith(t, func(l *soloCluster) node.Cluster { return partialPeer{l} })
 	in := part("ann", strings.Repeat("ab", 32), 5, "567")
 	in.Total = 11
 	if _, _, err := r.Stage(t.Context(), in); model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), "a total of 11 bytes; the first one gave 10") {

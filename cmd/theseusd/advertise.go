@@ -48,7 +48,7 @@ func (d *daemon) recordedHost(id string) string {
 
 // hasTurn reports whether the records show a member's turn. Its recorded address is then up to date.
 func (d *daemon) hasTurn(id string) bool {
-	p, err := ledger.Ledger{Records: d.store}.Look()
+	p, err := ledger.Look(d.store)
 	if err != nil {
 		return false
 	}

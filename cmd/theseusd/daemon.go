@@ -315,10 +315,9 @@ func (d *daemon) openUpgrader(context.Context) error {
 	d.upgrader = upgrader.New(upgrader.Config{
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
-		ServiceRoot: d.conf.ServiceRoot, Hooks: self.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
-		Favor: d.node.Favor, InContact: d.node.InContact, Connect: receipt.Connector(d.keys.Client),
-		NextStart: d.nextStart, PendingEdits: d.pendingEdits,
-		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
+		ServiceRoot: d.conf.ServiceRoot, Hooks: self.HookPaths{Drain: d.conf.DrainHook, Post: d.conf.PostHook},
+		Connect: receipt.Connector(d.keys.Client),
+		Access:  migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
 	})
 	return nil
 }
@@ -328,8 +327,8 @@ type services struct{ upgrader *upgrader.Upgrader }
 
 func (s services) List(ctx context.Context) ([]model.Service, error) { return s.upgrader.Services(ctx) }
 
-// issues returns this process's warnings, except those about its binary.
-func (d *daemon) issues() []string {
+// Issues returns this process's warnings, except those about its binary.
+func (d *daemon) Issues() []string {
 	return slices.Concat(d.nameIssues, d.unappliedEdits(), d.stderr.Issues(), d.node.Issues(),
 		d.cert.Issues(time.Now()), d.deb.Issues())
 }
@@ -341,8 +340,8 @@ func (d *daemon) openJobs(context.Context) error {
 	}
 	actions := map[string]jobs.Action{control.VerifyAction: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
 	actions[model.RestartAction] = d.restartJob
-	d.jobs = jobs.New(jobs.Config{Store: d.store, Cluster: d.node, Self: d.self, Actions: actions,
-		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried, Log: d.log})
+	d.jobs = jobs.New(jobs.Config{Node: u.Node, Actions: actions,
+		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried})
 	return nil
 }
 

@@ -18,15 +18,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/self"
 )
 
-// nextStart returns every problem that a re-execution would have with the settings.
-func (d *daemon) nextStart() []string {
+// NextStart returns every problem that a re-execution would have with the settings.
+func (d *daemon) NextStart() []string {
 	j := d.judgeSettings()
 	return slices.Concat(j.edits, j.standing)
 }
 
-// pendingEdits is like nextStart, without the problems that the running process has too. Those must not hold
+// PendingEdits is like nextStart, without the problems that the running process has too. Those must not hold
 // up a rollback or a recovery.
-func (d *daemon) pendingEdits() []string { return d.judgeSettings().edits }
+func (d *daemon) PendingEdits() []string { return d.judgeSettings().edits }
 
 // judgement holds the problems of the settings.
 type judgement struct {

@@ -38,11 +38,11 @@ func TestPendingEdits_WithoutStandingFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := &daemon{conf: conf}
-	if all, edits := d.nextStart(), d.pendingEdits(); len(all) != 1 || len(edits) != 0 {
+	if all, edits := d.NextStart(), d.PendingEdits(); len(all) != 1 || len(edits) != 0 {
 		t.Errorf("with the same hook: %q, of which %q are edits", all, edits)
 	}
 	d.conf.PostHook = ""
-	if all, edits := d.nextStart(), d.pendingEdits(); len(all) != 1 || len(edits) != 1 {
+	if all, edits := d.NextStart(), d.PendingEdits(); len(all) != 1 || len(edits) != 1 {
 		t.Errorf("with a new hook: %q, of which %q are edits", all, edits)
 	}
 }

@@ -116,10 +116,10 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.Hosts.WatchAlerts(ctx, d.upgrader.Self.Boot) })
 	g.Go(func() error { return d.upgrader.MakeReceipts(ctx) })
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
-	backups := &backup.Scheduler{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
+	backups := &backup.Scheduler{Node: d.upgrader.Node, Files: d.upgrader.Backups}
 	g.Go(func() error { return backups.Run(ctx) })
-	troubles := &notify.TroubleWatcher{Records: d.store, Cluster: d.node, Patching: d.upgrader.Hosts.Patching,
-		Grace: d.conf.TroubleGrace, Log: d.log}
+	troubles := &notify.TroubleWatcher{Node: d.upgrader.Node, Patching: d.upgrader.Hosts.Patching,
+		Grace: d.conf.TroubleGrace}
 	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
 	g.Go(func() error { return d.afterStartupBurst(ctx, startupBurst, d.node.Run) })

@@ -30,7 +30,7 @@ func (d *daemon) report() api.MemberReport {
 	raft := d.node.State()
 	r := api.MemberReport{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
 		Raft:   api.RaftState{Term: raft.Term, Last: raft.Last, Committed: raft.Committed, Applied: raft.Applied, Leader: raft.Leader},
-		Issues: append([]string{}, d.issues()...), Settings: d.conf.Shown()}
+		Issues: append([]string{}, d.Issues()...), Settings: d.conf.Shown()}
 	r.Settings["log-level"] = strings.ToLower(d.level.Level().String()) // a reload may have changed the log level
 	size, err := store.SizeOf(d.conf.DataDir)
 	r.DiskFree = int64(size.Free)

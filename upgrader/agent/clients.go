@@ -74,7 +74,7 @@ func (o *Outage) warn(ctx context.Context, warning string) error {
 	}
 	if o.HasTurn(o.Upgrade) && !o.Alone(ctx) {
 		event := fsm.UpgradeEvent{ID: o.Upgrade.ID, Member: o.Self.ID, Note: o.Self.Name + ": warning: " + warning}
-		if err := ledger.IgnoreConflict(o.Ledger().Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
+		if err := ledger.IgnoreConflict(o.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
 			return err
 		}
 	}

@@ -1,9 +1,3 @@
-// Package agent carries out this host's part in a run: the gate, the drain, the hand-over, the work and the
-// probation of its turn. It knows no kind of run, and asks the Kind that is registered for one.
-//
-// Commands may take minutes, so each effect runs as a Task beside the main loop. A task ends in a command for
-// the log, which the loop proposes. The record and a small journal on the host's disk let the next process
-// resume a turn at any step.
 package agent
 
 import (
@@ -18,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -49,9 +44,9 @@ type Executor struct {
 func NewExecutor(c *local.Config, mon *Monitor, kinds map[string]Kind) *Executor {
 	e := &Executor{Config: c, Monitor: mon, kinds: kinds,
 		tasks: map[lane]*Task{}, onceTasks: map[string]*Task{}, hostBusy: make(chan struct{}, 1)}
-	local.Handle(c.Cluster, pathOnce, e.answerOnce)
-	local.Handle(c.Cluster, pathHandBack, e.answerHandBack)
-	local.Handle(c.Cluster, pathStepAside, e.answerStepAside)
+	node.Handle(c.Cluster, pathOnce, e.answerOnce)
+	node.Handle(c.Cluster, pathHandBack, e.answerHandBack)
+	node.Handle(c.Cluster, pathStepAside, e.answerStepAside)
 	return e
 }
 

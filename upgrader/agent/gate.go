@@ -52,7 +52,7 @@ func (o *Outage) Gate(ctx context.Context, out Scope, strict bool) error {
 	if o.Alone(ctx) {
 		return o.gateAlone(ctx, out)
 	}
-	p, err := o.Ledger().Look()
+	p, err := o.Look()
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (o *Outage) Gate(ctx context.Context, out Scope, strict bool) error {
 			wg.Go(func() { refusals[i] = o.mayStop(ctx, in) })
 		}
 	}
-	if out.Member && !slices.Contains(o.Options.Ignore, model.IgnoreQuorum) && len(o.Raft.Voters()) > 1 {
+	if out.Member && !slices.Contains(o.Options.Ignore, model.IgnoreQuorum) && len(o.Node.Cluster.Voters()) > 1 {
 		if err := o.Quorum(ctx, p); err != nil {
 			refusals[len(refusals)-1] = step.Failure("theseusd: " + ledger.Brief(err))
 		}

@@ -116,7 +116,7 @@ func (o *Outage) askForLeadership(ctx context.Context, service, leader string) e
 
 // admitHandBack returns the records, unless the asking host is in service.
 func (e *Executor) admitHandBack(q handBackRequest) (ledger.Picture, error) {
-	p, err := e.Ledger().Look()
+	p, err := e.Look()
 	if err != nil {
 		return p, err
 	}

@@ -106,20 +106,20 @@ func (o *Outage) HandOverService(ctx context.Context, service string) error {
 // that have had their turn, so that the leadership moves only once.
 func (t *Task) handOverCluster(ctx context.Context) (err error) {
 	for _, id := range slices.Concat(t.Successors()) {
-		if !slices.Contains(t.Raft.Voters(), id) || !t.Raft.Leading() {
+		if !slices.Contains(t.Node.Cluster.Voters(), id) || !t.Node.Cluster.Leading() {
 			continue
 		}
 		began := time.Now()
 		short, cancel := context.WithTimeout(ctx, 2*peer.Limit)
 		if _, err = peer.Ask(short, t.Config.Cluster, id); err == nil {
-			err = t.Raft.HandOver(short, id)
+			err = t.Node.Cluster.HandOver(short, id)
 		}
 		if cancel(); err == nil {
 			t.noteHandOver(ctx, "theseusd", t.Members[id].Name, began)
 			return nil
 		}
 	}
-	if err != nil && t.Raft.Leading() {
+	if err != nil && t.Node.Cluster.Leading() {
 		return step.Failure("theseusd could not hand over its leadership: " + ledger.Brief(ledger.ByName(err, t.Members)))
 	}
 	return nil
@@ -139,7 +139,7 @@ func (t *Task) noteHandOver(ctx context.Context, service, leader string, began t
 	if service == cmp.Or(t.Upgrade.Pass, "theseusd") { // an event's Leader is that of the run's own subject
 		event.Leader, event.Took = leader, took
 	}
-	if err := ledger.IgnoreConflict(t.Ledger().Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
+	if err := ledger.IgnoreConflict(t.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
 		t.Log.Warn("could not add the hand-over to the transcript", "error", err)
 	}
 }

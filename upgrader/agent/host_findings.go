@@ -88,7 +88,7 @@ func among(now rollout.Observed, all map[string]model.Member, rule lease.Rule, o
 // quorumFindings returns a finding if rebooting one voter would lose the quorum. A cluster with a single
 // voter is exempt, because it cannot avoid that.
 func (e *Executor) quorumFindings(now rollout.Observed, rows []model.Progress, o model.Options) []model.Finding {
-	voters := e.Raft.Voters()
+	voters := e.Cluster.Voters()
 	i := slices.IndexFunc(rows, func(row model.Progress) bool { return slices.Contains(voters, row.ID) })
 	if i < 0 || len(voters) == 1 {
 		return nil

@@ -90,7 +90,7 @@ func (t *Task) ping(ctx context.Context) drive.Survey {
 	}
 	rule := p.Estate().Rule(lease.Lease{Run: p.Upgrade}, lease.Seen{})
 	asked := rule.Neighbours(due...)
-	for _, id := range t.Raft.Voters() {
+	for _, id := range t.Node.Cluster.Voters() {
 		asked[id] = true
 	}
 	maps.DeleteFunc(asked, func(id string, _ bool) bool { return rule.Leased(id) })

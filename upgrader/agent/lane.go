@@ -36,7 +36,7 @@ func (e *Executor) stageIn(l lane, p ledger.Picture) string {
 	case up == nil:
 		return ""
 	case l.dispatch:
-		return fmt.Sprint(up.RunID(), up.Phase, spec.Baking(up), e.Raft.Leading())
+		return fmt.Sprint(up.RunID(), up.Phase, spec.Baking(up), e.Cluster.Leading())
 	case (up.Phase == model.PhaseChecking || verifiesHosts(up)) && e.TurnRun(p) != nil:
 		return "" // the checks start over after the other run's turn
 	}
@@ -130,11 +130,11 @@ func (e *Executor) run(ctx context.Context, p ledger.Picture, effect rollout.Eff
 // retry lets the main loop start a task again, after a pause.
 func (e *Executor) retry(t *Task) error {
 	if left := e.Poll/2 - time.Since(t.Ended); left > 0 {
-		time.AfterFunc(left, e.Wake)
+		time.AfterFunc(left, e.Loop.Wake)
 		return drive.ErrPending
 	}
 	e.discard(t)
-	e.Wake()
+	e.Loop.Wake()
 	return drive.ErrPending
 }
 
@@ -148,7 +148,7 @@ func (e *Executor) conclude(ctx context.Context, p ledger.Picture, t *Task) erro
 	if !e.Reported(p) {
 		return drive.ErrPending
 	}
-	propose := func() error { return e.Ledger().Propose(ctx, t.Outcome.Op, t.Outcome.Body) }
+	propose := func() error { return e.Propose(ctx, t.Outcome.Op, t.Outcome.Body) }
 	prefix := "service-"
 	if kind.Of(p.Upgrade).TakesHost {
 		prefix = "host-"
@@ -166,7 +166,7 @@ func (e *Executor) Reported(p ledger.Picture) bool {
 	recorded := p.Members[e.Self.ID].Services
 	current := reflect.DeepEqual(recorded, e.Monitor.Reported(recorded))
 	if !current {
-		e.Wake()
+		e.Loop.Wake()
 	}
 	return current
 }
@@ -205,7 +205,7 @@ func (e *Executor) explainRow(ctx context.Context, up *model.Upgrade, why string
 }
 
 func (e *Executor) recordWait(ctx context.Context, why string, wait rollout.Action) {
-	if err := ledger.IgnoreConflict(e.Ledger().Propose(ctx, wait.Op, wait.Body)); err != nil && ctx.Err() == nil {
+	if err := ledger.IgnoreConflict(e.Propose(ctx, wait.Op, wait.Body)); err != nil && ctx.Err() == nil {
 		e.Log.Warn("could not record what the turn waits for", "waiting", why, "error", err)
 	}
 }
@@ -226,5 +226,5 @@ func (e *Executor) yieldTurn(ctx context.Context, up *model.Upgrade, cause error
 		return cause
 	}
 	back := e.NewTask(ledger.Picture{Upgrade: up}).StepTo(row, step.Ending{To: model.StepWaiting, Reason: ledger.Brief(cause)})
-	return e.Ledger().Propose(ctx, back.Op, back.Body)
+	return e.Propose(ctx, back.Op, back.Body)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in monitor*.go probes the instances of services on this host, keeps their state for the member's report, and asks
@@ -43,11 +44,11 @@ type Monitor struct {
 // New returns a Monitor that answers other members. Call Run too.
 func New(c *local.Config) *Monitor {
 	mon := &Monitor{Config: c, instances: map[string]*instance{}}
-	local.Handle(c.Cluster, pathProbe, mon.inspect)
-	local.Handle(c.Cluster, pathClients, mon.answerClients)
-	local.Handle(c.Cluster, pathClientNotes, mon.answerClientNotes)
-	local.Handle(c.Cluster, pathClientFaults, mon.answerClientFaults)
-	local.Handle(c.Cluster, pathOwnTest, mon.answerOwnTest)
+	node.Handle(c.Cluster, pathProbe, mon.inspect)
+	node.Handle(c.Cluster, pathClients, mon.answerClients)
+	node.Handle(c.Cluster, pathClientNotes, mon.answerClientNotes)
+	node.Handle(c.Cluster, pathClientFaults, mon.answerClientFaults)
+	node.Handle(c.Cluster, pathOwnTest, mon.answerOwnTest)
 	c.Cluster.Handle(pathList, mon.answerList)
 	return mon
 }
@@ -154,7 +155,7 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 	}
 	var runs []*model.Upgrade
 	if len(services) > 0 {
-		p, _ := mon.Ledger().Look() // the probes go on without records
+		p, _ := mon.Look() // the probes go on without records
 		runs = p.Runs()
 	}
 	watched := mon.bakesClosely(runs)
@@ -200,7 +201,7 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 		mon.once(&in.tidying, func() { mon.tidy(ctx, in, s, tidy) })
 	}
 	if mon.listed = true; changed {
-		mon.Wake()
+		mon.Loop.Wake()
 	}
 	return nil
 }

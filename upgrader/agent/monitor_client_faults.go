@@ -114,7 +114,7 @@ func (mon *Monitor) reviewClients(ctx context.Context, service string) (failed m
 // WorkingChecks returns the client checks of an instance that passed when they last ran. It first reviews them, unless the instance is
 // unhealthy or its host is out.
 func (mon *Monitor) WorkingChecks(ctx context.Context, service string) (working manifest.CheckList, err error) {
-	p, err := mon.Ledger().Look()
+	p, err := mon.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (mon *Monitor) WorkingChecks(ctx context.Context, service string) (working 
 }
 
 func (mon *Monitor) answerClientFaults(ctx context.Context, _ struct{}) (map[string]string, error) {
-	p, err := mon.Ledger().Look()
+	p, err := mon.Look()
 	if err != nil {
 		return nil, err
 	}

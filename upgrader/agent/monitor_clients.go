@@ -80,7 +80,7 @@ func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clien
 	noteVarying(j, last.Checks)
 	passed = passed.Without(j.Varying)
 	turnedAway := j.Worked.Where(last.Checks.Full().Has) // a moment of load must not take them out of the run
-	p, err := mon.Ledger().Look()
+	p, err := mon.Look()
 	if err != nil {
 		return b, err
 	}

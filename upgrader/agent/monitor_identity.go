@@ -66,7 +66,7 @@ func (mon *Monitor) levelFor(in, old model.Instance) (level int) {
 	if reflect.DeepEqual(in, fsm.InstanceAt(level, in)) {
 		return level
 	}
-	p, err := mon.Ledger().Look()
+	p, err := mon.Look()
 	if err != nil {
 		return level // the newer fields wait for the next report
 	}
@@ -78,7 +78,7 @@ func (mon *Monitor) renamed(in model.Instance) bool {
 	if in.FormerCluster == "" || !recipe.NamesClusterByMember(in.Program) {
 		return false
 	}
-	p, err := mon.Ledger().Look()
+	p, err := mon.Look()
 	return err == nil && allFollow(p.Members, in)
 }
 

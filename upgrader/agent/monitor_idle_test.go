@@ -25,7 +25,7 @@ func TestPoll_IdleInstance(t *testing.T) {
 		r.Must(err)
 	}
 	stamped := func(text string) rig.Edit { return func(r *rig.Rig) { r.Stamp = func() string { return text } } }
-	checkCases(t, rig.All(stamped("a"), polls(12)), func(r *rig.Rig) string { return fmt.Sprint("healthy=", monitorOf(r).Reported(nil)[0].Healthy) }, rig.Cases{
+	checkMonitor(t, rig.All(stamped("a"), polls(12)), func(r *rig.Rig) string { return fmt.Sprint("healthy=", monitorOf(r).Reported(nil)[0].Healthy) }, rig.Cases{
 		"it is left alone, and does not expire": {rig.All(rig.Sick("db"), polls(25)), "healthy=true"},
 		"it is probed in the end":               {rig.All(rig.Sick("db"), polls(30)), "healthy=false"},
 		"a list asks it":                        {rig.All(rig.Sick("db"), listed), "healthy=false"},

@@ -16,7 +16,7 @@ import (
 
 // SurveyAll asks every member whether it is healthy, and probes every instance of every service.
 func (mon *Monitor) SurveyAll(ctx context.Context, members map[string]model.Member) rollout.Observed {
-	s := rollout.Observed{Me: mon.Self.ID, Leading: mon.Raft.Leading(), Voters: mon.Raft.Voters(), Members: members,
+	s := rollout.Observed{Me: mon.Self.ID, Leading: mon.Cluster.Leading(), Voters: mon.Cluster.Voters(), Members: members,
 		Instances: map[string][]model.Instance{}}
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards s.Instances
@@ -84,7 +84,7 @@ func (mon *Monitor) Concerned(p ledger.Picture, up *model.Upgrade) map[string]mo
 	}
 	ids := p.Estate().Rule(lease.Lease{Run: up}, lease.Seen{}).Neighbours(hosts...)
 	if kind.Of(up).TakesHost {
-		for _, id := range mon.Raft.Voters() {
+		for _, id := range mon.Cluster.Voters() {
 			ids[id] = true
 		}
 	}

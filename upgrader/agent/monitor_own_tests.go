@@ -55,7 +55,7 @@ func (mon *Monitor) ExpectOwnTest(ctx context.Context, run string) (host.OwnTest
 	if err != nil || !test.Passed {
 		return test, err
 	}
-	p, err := mon.Ledger().Look()
+	p, err := mon.Look()
 	if err != nil {
 		return test, err
 	}
@@ -112,7 +112,7 @@ func (mon *Monitor) ReviewOwnTest(ctx context.Context, trustPolls int) string {
 	own := &mon.ownTest
 	own.running.Lock()
 	defer own.running.Unlock()
-	if p, err := mon.Ledger().Look(); err != nil || mon.HoldsHost(p) {
+	if p, err := mon.Look(); err != nil || mon.HoldsHost(p) {
 		own.tested = time.Time{}
 		return ""
 	}

@@ -213,7 +213,7 @@ func (mon *Monitor) debVersion(s host.Service) string {
 	if s.DebVersion == "" {
 		return ""
 	}
-	if p, err := mon.Ledger().Look(); err != nil || fsm.GateDebVersions(p.Cluster) != nil {
+	if p, err := mon.Look(); err != nil || fsm.GateDebVersions(p.Cluster) != nil {
 		return ""
 	}
 	return s.DebVersion
@@ -241,7 +241,7 @@ func (mon *Monitor) keep(in *instance, began time.Time, state model.Instance) {
 	}
 	if !reflect.DeepEqual(in.state, state) || in.expired() {
 		in.noticed = time.Now()
-		mon.Wake()
+		mon.Loop.Wake()
 	}
 	in.state, in.probed = state, began
 }

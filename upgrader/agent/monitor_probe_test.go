@@ -13,6 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/step"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // scripted is a host whose probes return a list of answers in order. The last answer repeats.
@@ -42,7 +44,7 @@ func (h *scripted) Probe(context.Context, string) (host.Probe, error) {
 }
 
 func scriptedMonitor(answers ...host.Probe) *Monitor {
-	return &Monitor{Config: &local.Config{Host: &scripted{answers: answers}, Poll: time.Second, Wake: func() {}}, instances: map[string]*instance{}}
+	return &Monitor{Config: &local.Config{Node: &node.Node{Loop: nodetest.NoLoop{}}, Host: &scripted{answers: answers}, Poll: time.Second}, instances: map[string]*instance{}}
 }
 
 func verdict(t *testing.T, a *Monitor) string {

@@ -11,9 +11,13 @@ import (
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
+	"github.com/theseusd/theseus/upgrader/node"
 )
+
+func checkMonitor(t *testing.T, base rig.Edit, do func(*rig.Rig) string, each rig.Cases) {
+	rig.CheckCases(t, rig.All(monitorSetUp, base), do, each)
+}
 
 func monitorSetUp(r *rig.Rig) {
 	mon := New(r.Config)
@@ -31,7 +35,7 @@ func noTidy(context.Context, host.Service) error { return nil }
 func TestReport_ChangesOnlyWithHealth(t *testing.T) {
 	again := func(e rig.Edit) rig.Edit { return rig.All(rig.Probed, e, func(r *rig.Rig) { r.Wakes = 0 }, rig.Probed) }
 	slow := rig.Probes(host.Probe{Reason: "slow"})
-	checkCases(t, rig.AsIs, func(r *rig.Rig) string {
+	checkMonitor(t, rig.AsIs, func(r *rig.Rig) string {
 		listed, err := monitorOf(r).answerList(r.Ctx, nil)
 		r.Must(err)
 		return fmt.Sprintf("reported=%s listed=%s wakes=%d", monitorOf(r).Reported(nil)[0].Reason, listed.([]model.Instance)[0].Reason, r.Wakes)
@@ -47,7 +51,7 @@ func TestReport_ChangesOnlyWithHealth(t *testing.T) {
 
 func TestReport_Details(t *testing.T) {
 	deb := func(r *rig.Rig) { r.Services[0].DebVersion = "1.0.0-1" }
-	checkCases(t, rig.AsIs, func(r *rig.Rig) string {
+	checkMonitor(t, rig.AsIs, func(r *rig.Rig) string {
 		rig.Probed(r)
 		in := monitorOf(r).Reported(nil)[0]
 		return in.DebVersion + in.Cluster + strings.Join(in.Issues, "")
@@ -64,7 +68,7 @@ func TestReport_Details(t *testing.T) {
 func TestPoll_Interval(t *testing.T) {
 	poll := func(r *rig.Rig) { r.Must(monitorOf(r).poll(r.Ctx, noTidy)); synctest.Wait() }
 	wait := func(d time.Duration) rig.Edit { return func(*rig.Rig) { time.Sleep(d) } }
-	checkCases(t, rig.All(poll, rig.Sick("db")), func(r *rig.Rig) string {
+	checkMonitor(t, rig.All(poll, rig.Sick("db")), func(r *rig.Rig) string {
 		r.Wakes = 0
 		poll(r)
 		in := model.Member{Services: monitorOf(r).Reported(r.Self.Services)}.Instance("db")
@@ -84,7 +88,7 @@ func TestOnTrial_FromOwnProbation(t *testing.T) {
 	skippedFrom := func(image string) rig.Edit {
 		return func(r *rig.Rig) { r.Up.Members[0].Step, r.Up.Members[0].Image = model.StepSkipped, image }
 	}
-	checkCases(t, rig.AsIs, func(r *rig.Rig) string { return monitorOf(r).onTrial(r.Up, "db") }, rig.Cases{
+	checkMonitor(t, rig.AsIs, func(r *rig.Rig) string { return monitorOf(r).onTrial(r.Up, "db") }, rig.Cases{
 		"skipped after a failed start": {skippedFrom("old"), "new"},
 		"skipped from the beginning":   {skippedFrom("new"), ""},
 		"before it":                    {rig.AsIs, ""},
@@ -104,7 +108,7 @@ func TestProbe_CountsOnlyRealCrashes(t *testing.T) {
 	companion := func(r *rig.Rig) {
 		monitorOf(r).instance("db").onTrial, r.Probes["db"] = "old", host.Probe{Reason: "refused", Companions: unit.Trouble{Failed: "a failed"}}
 	}
-	checkCases(t, rig.AsIs, func(r *rig.Rig) string {
+	checkMonitor(t, rig.AsIs, func(r *rig.Rig) string {
 		got, err := monitorOf(r).Probe(r.Ctx, "db")
 		r.Must(err)
 		return fmt.Sprint(got.Crashed)
@@ -120,14 +124,14 @@ func TestProbe_CountsOnlyRealCrashes(t *testing.T) {
 
 func TestProbe_CompanionGetsFailureThreshold(t *testing.T) {
 	failed := rig.Probes(host.Probe{Companions: unit.Trouble{Failed: "a failed"}})
-	checkCases(t, rig.All(failed, func(r *rig.Rig) { monitorOf(r).instance("db").onTrial, r.Services[0].Threshold = "old", 2 }), func(r *rig.Rig) string {
+	checkMonitor(t, rig.All(failed, func(r *rig.Rig) { monitorOf(r).instance("db").onTrial, r.Services[0].Threshold = "old", 2 }), func(r *rig.Rig) string {
 		rig.Probed(r)
 		return fmt.Sprint(monitorOf(r).Reported(nil)[0].Healthy)
 	}, rig.Cases{"it stays down": {rig.AsIs, "false"}, "it recovers": {rig.After(time.Second, rig.Probes(host.Probe{})), "true"}})
 }
 
 func TestInspect_RunsSafeToStop(t *testing.T) {
-	checkCases(t, func(r *rig.Rig) { r.Services[0].Threshold = 2 }, func(r *rig.Rig) string {
+	checkMonitor(t, func(r *rig.Rig) { r.Services[0].Threshold = 2 }, func(r *rig.Rig) string {
 		answer, err := monitorOf(r).inspect(r.Ctx, ProbeQuestion{Service: "db", Image: "new", Spare: true, Log: true})
 		r.Must(err)
 		return fmt.Sprint(r.Calls, answer.Needed, answer.Reason, answer.Fault.Quoted())
@@ -140,7 +144,7 @@ func TestInspect_RunsSafeToStop(t *testing.T) {
 }
 
 // frozenCluster has only members that never answer.
-type frozenCluster struct{ local.Cluster }
+type frozenCluster struct{ node.Cluster }
 
 func (frozenCluster) Call(ctx context.Context, _, _ string, _, _ any) error {
 	<-ctx.Done()
@@ -148,7 +152,7 @@ func (frozenCluster) Call(ctx context.Context, _, _ string, _, _ any) error {
 }
 
 func TestCallHost_MemberFreezes(t *testing.T) {
-	checkCases(t, rig.AsIs, func(r *rig.Rig) string {
+	checkMonitor(t, rig.AsIs, func(r *rig.Rig) string {
 		mon := monitorOf(r)
 		mon.Cluster = frozenCluster{mon.Cluster}
 		return fmt.Sprint(mon.CallHost(r.Ctx, "n2", time.Hour, pathProbe, nil, nil))

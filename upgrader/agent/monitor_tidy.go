@@ -45,7 +45,7 @@ func (mon *Monitor) tidy(ctx context.Context, in *instance, s host.Service, tidy
 		if in.untidy = issue; issue != "" {
 			mon.Log.Warn("could not clean up after a service's turn", "service", s.Name, "error", err)
 		}
-		mon.Wake()
+		mon.Loop.Wake()
 	}
 }
 

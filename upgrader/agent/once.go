@@ -98,7 +98,7 @@ func (e *Executor) RunOnce(ctx context.Context, p ledger.Picture, leading bool) 
 	}
 	for _, service := range slices.Sorted(maps.Keys(e.onceTasks)) {
 		if t := e.onceTasks[service]; !t.Running() && !t.Used && t.Outcome.Op != "" {
-			err := ledger.IgnoreConflict(e.Ledger().Propose(ctx, t.Outcome.Op, t.Outcome.Body))
+			err := ledger.IgnoreConflict(e.Propose(ctx, t.Outcome.Op, t.Outcome.Body))
 			t.Used = err == nil
 			return true, err
 		}
@@ -106,7 +106,7 @@ func (e *Executor) RunOnce(ctx context.Context, p ledger.Picture, leading bool) 
 	for _, prep := range p.Preparations {
 		if from := prep.Step; leading && from != model.PreparationUndoing && !fsm.PreparationNeeded(prep, p.Estate(), p.Cluster.Level) {
 			prep.Step, prep.Failure = model.PreparationUndoing, ""
-			return true, ledger.IgnoreConflict(e.Ledger().Propose(ctx, fsm.OpServicePrepare, fsm.ServicePrepare{From: from, To: prep}))
+			return true, ledger.IgnoreConflict(e.Propose(ctx, fsm.OpServicePrepare, fsm.ServicePrepare{From: from, To: prep}))
 		}
 	}
 	return false, nil
@@ -229,7 +229,7 @@ func (e *Executor) answerOnce(ctx context.Context, c onceCommand) (string, error
 	if err := e.Cluster.ReadIndex(ctx); err != nil {
 		return "", err
 	}
-	p, err := e.Ledger().Look()
+	p, err := e.Look()
 	if err != nil {
 		return "", err
 	}
@@ -256,7 +256,7 @@ func (t *Task) AwaitPrepared(ctx context.Context, service, image string) error {
 	}
 	defer t.SetWaiting("")
 	for began, requested := time.Now(), false; ; {
-		p, err := t.Ledger().Look()
+		p, err := t.Look()
 		if err != nil {
 			return err
 		}
@@ -272,7 +272,7 @@ func (t *Task) AwaitPrepared(ctx context.Context, service, image string) error {
 		case prep.Step == model.PreparationFailed && waited < retryPolls*t.Poll: // pause before another attempt
 		case prep.Step == model.PreparationUndoing && !prep.Stuck(): // unprepare may be running
 		default:
-			err := t.Ledger().Propose(ctx, fsm.OpServicePrepare, fsm.ServicePrepare{From: prep.Step, To: want})
+			err := t.Propose(ctx, fsm.OpServicePrepare, fsm.ServicePrepare{From: prep.Step, To: want})
 			if err != nil && !errors.Is(err, fsm.ErrConflict) {
 				return err
 			}
@@ -291,7 +291,7 @@ func (t *Task) AwaitPrepared(ctx context.Context, service, image string) error {
 // not depend on the result.
 func (t *Task) AwaitUnprepared(ctx context.Context) error {
 	err := t.Await(ctx, time.Minute, "unprepare", func() (bool, error) {
-		p, err := t.Ledger().Look()
+		p, err := t.Look()
 		others := p.Estate()
 		others.Runs = p.For(t.Upgrade).Others
 		owed := func(prep model.Preparation) bool {

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 func checkCases(t *testing.T, base rig.Edit, do func(*rig.Rig) string, each rig.Cases) {
@@ -136,6 +137,11 @@ func TestTidyHost_RemovedInMaintenance(t *testing.T) {
 		return r.Result(outageOf(r).executor.TidyHost(r.Ctx, func(context.Context, journal.Host) error { return nil }))
 	}, rig.Cases{
 		"a member": {rig.AsIs, "ok"},
-		"removed":  {func(r *rig.Rig) { r.Removed = func() bool { return true } }, "start db, ok"},
+		"removed":  {func(r *rig.Rig) { r.Cluster = removed{r.Cluster} }, "start db, ok"},
 	})
 }
+
+// removed is the cluster of a member that has learned of its removal.
+type removed struct{ node.Cluster }
+
+func (removed) Removed() bool { return true }

@@ -55,7 +55,7 @@ func (e *Executor) StartTask(ctx context.Context, p ledger.Picture, effect rollo
 	t.Effect, t.Stage = effect, stage
 	ctx, t.cancel = context.WithCancel(ctx)
 	go func() {
-		defer e.Wake()
+		defer e.Loop.Wake()
 		defer close(t.done)
 		t.Err = work(ctx, t)
 		t.Ended = time.Now()
@@ -79,7 +79,7 @@ func (t *Task) Waiting() *string { return t.why.Load() }
 // Announce sets the task's reason for waiting, and has the main loop record it.
 func (t *Task) Announce(why string) {
 	if old := t.why.Swap(&why); old == nil || *old != why {
-		t.Wake()
+		t.Loop.Wake()
 	}
 }
 

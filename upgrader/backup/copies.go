@@ -45,16 +45,16 @@ func (k *Keeper) requestCopy(ctx context.Context, id string, b model.Backup, las
 	defer deadline.Stop()
 	if last {
 		deadline.Poll(func(ctx context.Context) bool {
-			_, err := peer.Ask(ctx, k.Peers, id)
+			_, err := peer.Ask(ctx, k.Cluster, id)
 			return err == nil
 		})
 	}
-	return k.Peers.Call(ctx, id, pathKeep, keepRequest{Name: b.Name, Member: k.Self.ID, SHA256: b.SHA256}, nil)
+	return k.Cluster.Call(ctx, id, pathKeep, keepRequest{Name: b.Name, Member: k.Self.ID, SHA256: b.SHA256}, nil)
 }
 
 // keep fetches a backup, and stores it under its name only after verifying it.
 func (k *Keeper) keep(ctx context.Context, q keepRequest) error {
-	body, _, err := k.Peers.Fetch(ctx, q.Member, pathFile, nameRequest{Name: q.Name})
+	body, _, err := k.Cluster.Fetch(ctx, q.Member, pathFile, nameRequest{Name: q.Name})
 	if err != nil {
 		return fmt.Errorf("fetch the backup %s: %w", q.Name, err)
 	}
@@ -99,7 +99,7 @@ func (k *Keeper) others(p ledger.Picture) []string {
 // List returns the backups of all members, and names the members that sent none. It fails if no
 // member could list its backups.
 func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	if err != nil {
 		return model.BackupList{}, err
 	}
@@ -112,7 +112,7 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 	for _, m := range p.Members {
 		wg.Go(func() {
 			var theirs []model.Backup
-			err := k.Peers.Call(ctx, m.ID, pathList, struct{}{}, &theirs)
+			err := k.Cluster.Call(ctx, m.ID, pathList, struct{}{}, &theirs)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil && model.KindOf(err) != model.NotFound { // NotFound: an older build without backups
@@ -158,7 +158,7 @@ func joinCopies(all []model.Backup, name func(id string) string) []model.Backup 
 
 // Open opens a backup from any member that has an intact copy, trying this one first. The caller closes it.
 func (k *Keeper) Open(ctx context.Context, name string) (body io.ReadCloser, size int64, err error) {
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	if err != nil {
 		return nil, 0, err
 	}
@@ -184,7 +184,7 @@ func (k *Keeper) openOn(ctx context.Context, id, name string) (io.ReadCloser, in
 	if id == k.Self.ID {
 		return k.files.open(name)
 	}
-	return k.Peers.Fetch(ctx, id, pathFile, nameRequest{Name: name})
+	return k.Cluster.Fetch(ctx, id, pathFile, nameRequest{Name: name})
 }
 
 // Drop removes a backup on every member that has it.
@@ -195,7 +195,7 @@ func (k *Keeper) Drop(ctx context.Context, name string) error {
 	if err := k.Cluster.Note(ctx, model.AuditAdmin, "asked for backup "+name+" to be removed"); err != nil {
 		return err
 	}
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	if err != nil {
 		return err
 	}
@@ -225,5 +225,5 @@ func (k *Keeper) dropOn(ctx context.Context, id, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
-	return k.Peers.Call(ctx, id, pathDrop, nameRequest{Name: name}, nil)
+	return k.Cluster.Call(ctx, id, pathDrop, nameRequest{Name: name}, nil)
 }

@@ -91,7 +91,7 @@ func TestUpgradeBackup_RecordedDespiteHungMembers(t *testing.T) {
 		c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u"})
 		k := c.members["n1"].keeper
 		look := func() *model.Upgrade {
-			p, err := k.ledger.Look()
+			p, err := k.Look()
 			c.do(err)
 			return p.Upgrade
 		}

@@ -13,6 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // testCluster is an in-memory cluster.
@@ -25,6 +27,7 @@ type testCluster struct {
 
 // testMember is one member of a testCluster.
 type testMember struct {
+	nodetest.NoCluster
 	testCluster *testCluster
 	keeper      *Keeper
 	store       *store.Store
@@ -60,8 +63,7 @@ func (c *testCluster) addMember(id string) *testMember {
 	})
 	m := &testMember{testCluster: c, store: s, answers: map[string]func(context.Context, json.RawMessage) (any, error){},
 		streams: map[string]func(context.Context, json.RawMessage) (io.ReadCloser, int64, error){}}
-	m.keeper = New(Config{Records: s, Cluster: m, Peers: m, DataDir: dir, Log: slog.New(slog.DiscardHandler),
-		Self: model.Member{ID: id, Name: "name-of-" + id, Version: "1.0.0"}})
+	m.keeper = New(&node.Node{Records: s, Cluster: m, DataDir: dir, Log: slog.New(slog.DiscardHandler), Self: model.Member{ID: id, Name: "name-of-" + id, Version: "1.0.0"}})
 	return m
 }
 

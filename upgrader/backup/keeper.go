@@ -3,18 +3,16 @@ package backup
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -25,48 +23,20 @@ const (
 	callLimit = 10 * time.Second
 )
 
-// Cluster is the cluster access that a Keeper needs.
-type Cluster interface {
-	ledger.Proposer
-	// ReadIndex waits until the local store has every write committed before the call.
-	ReadIndex(ctx context.Context) error
-	// Note adds an audit entry for a user action that has no log command.
-	Note(ctx context.Context, class model.AuditClass, what string) error
-}
-
-// Peers sends and handles member-to-member requests.
-type Peers interface {
-	Call(ctx context.Context, member, path string, in, out any) error
-	// Fetch requests a streamed response. The caller closes the body.
-	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
-}
-
-// Config holds a Keeper's dependencies.
-type Config struct {
-	Records ledger.Records
-	Cluster Cluster
-	Peers   Peers
-	Self    model.Member
-	DataDir string
-	Log     *slog.Logger
-}
-
 // Keeper makes backups on its member, and finds those of all members.
 type Keeper struct {
-	Config
-	ledger ledger.Ledger
-	files  files
+	*node.Node
+
+	files files
 }
 
 // New returns a Keeper and registers its member-to-member handlers.
-func New(c Config) *Keeper {
-	k := &Keeper{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, files: files{dataDir: c.DataDir}}
-	c.Peers.Handle(pathList, k.handleList)
-	c.Peers.HandleStream(pathFile, k.handleFile)
-	c.Peers.Handle(pathDrop, k.handleDrop)
-	c.Peers.Handle(pathKeep, k.handleKeep)
+func New(n *node.Node) *Keeper {
+	k := &Keeper{Node: n, files: files{dataDir: n.DataDir}}
+	n.Cluster.Handle(pathList, k.handleList)
+	n.Cluster.HandleStream(pathFile, k.handleFile)
+	n.Cluster.Handle(pathDrop, k.handleDrop)
+	n.Cluster.Handle(pathKeep, k.handleKeep)
 	return k
 }
 
@@ -83,7 +53,7 @@ func (k *Keeper) MakeFor(ctx context.Context, up *model.Upgrade) error {
 	if err != nil {
 		return err
 	}
-	err = k.ledger.Propose(ctx, fsm.OpUpgradeBackup, fsm.UpgradeBackup{
+	err = k.Propose(ctx, fsm.OpUpgradeBackup, fsm.UpgradeBackup{
 		ID: up.ID, Run: up.Runs, Backup: b.Name, Note: k.Self.Name + ": made the backup " + b.Name + locationText(b)})
 	if errors.Is(err, fsm.ErrConflict) {
 		return nil // the upgrade is no longer in the state that needed this backup
@@ -98,11 +68,11 @@ func (k *Keeper) make(ctx context.Context, kind, reason, by string) (b model.Bac
 	if b, err = k.write(kind, reason, by); err != nil {
 		return b, fmt.Errorf("make a backup: %w", err)
 	}
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	if err != nil {
 		return b, err
 	}
-	if err := k.ledger.Propose(ctx, fsm.OpBackupMade, fsm.BackupMade{Backup: b}); err != nil {
+	if err := k.Propose(ctx, fsm.OpBackupMade, fsm.BackupMade{Backup: b}); err != nil {
 		return b, fmt.Errorf("record the backup %s: %w", b.Name, err)
 	}
 	k.copy(ctx, p, &b)

@@ -96,7 +96,7 @@ func errInUse() error {
 
 // checkCompatible returns an error if an intact backup cannot be restored into this cluster.
 func (k *Keeper) checkCompatible(found model.BackupContents) error {
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (k *Keeper) restoreFrom(ctx context.Context, f *os.File, r model.Restored, 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callLimit)
 	defer cancel()
 	// If this cleanup fails too, the next restore drops the partial records.
-	_ = k.ledger.Propose(ctx, fsm.OpRestoreDrop, fsm.RestoreRef{ID: id})
+	_ = k.Propose(ctx, fsm.OpRestoreDrop, fsm.RestoreRef{ID: id})
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "the cluster's records were changed, or another restore began, during this restore: nothing was restored")
 	}
@@ -140,18 +140,18 @@ func (k *Keeper) committed(ctx context.Context, id string) bool {
 	if k.Cluster.ReadIndex(ctx) != nil {
 		return false
 	}
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	return err == nil && p.Cluster.ID == id
 }
 
 func (k *Keeper) sendRestore(ctx context.Context, f *os.File, id string, r model.Restored, by string) error {
-	if err := k.ledger.Propose(ctx, fsm.OpRestoreBegin, fsm.RestoreBegin{ID: id, By: by, Backup: r.Header}); err != nil {
+	if err := k.Propose(ctx, fsm.OpRestoreBegin, fsm.RestoreBegin{ID: id, By: by, Backup: r.Header}); err != nil {
 		return err
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	b := &batch{put: fsm.RestorePut{ID: id}, send: func(put fsm.RestorePut) error { return k.ledger.Propose(ctx, fsm.OpRestorePut, put) }}
+	b := &batch{put: fsm.RestorePut{ID: id}, send: func(put fsm.RestorePut) error { return k.Propose(ctx, fsm.OpRestorePut, put) }}
 	found, err := export.ReadBackup(f, func(_ model.BackupHeader, record export.Record) error { return b.add(record) })
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (k *Keeper) sendRestore(ctx context.Context, f *os.File, id string, r model
 	if err := b.flush(); err != nil {
 		return err
 	}
-	return k.ledger.Propose(ctx, fsm.OpRestoreCommit, fsm.RestoreCommit{ID: id, Records: found.Records, Digest: found.Digest, Cluster: r.Cluster})
+	return k.Propose(ctx, fsm.OpRestoreCommit, fsm.RestoreCommit{ID: id, Records: found.Records, Digest: found.Digest, Cluster: r.Cluster})
 }
 
 // batch gathers records until there are enough for a command.

@@ -22,7 +22,7 @@ func (k *Keeper) MakeScheduled(ctx context.Context) (model.Backup, error) {
 	if err := k.Cluster.ReadIndex(ctx); err != nil {
 		return model.Backup{}, err
 	}
-	p, err := k.ledger.Look()
+	p, err := k.Look()
 	if err != nil {
 		return model.Backup{}, err
 	}

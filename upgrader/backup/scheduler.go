@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // This file makes the scheduled backups. The schedule and its results are replicated, the
@@ -22,12 +22,6 @@ const (
 	pruneRetry   = time.Minute
 )
 
-// ScheduleCluster is the Scheduler's interface to the cluster.
-type ScheduleCluster interface {
-	ledger.Proposer
-	Leading() bool
-}
-
 // ScheduleFiles makes and removes this member's scheduled backups; see Keeper.
 type ScheduleFiles interface {
 	MakeScheduled(ctx context.Context) (model.Backup, error)
@@ -36,11 +30,8 @@ type ScheduleFiles interface {
 
 // Scheduler follows the schedule on one member.
 type Scheduler struct {
-	Name    string // of this member
-	Records ledger.Records
-	Cluster ScheduleCluster
-	Files   ScheduleFiles
-	Log     *slog.Logger
+	*node.Node
+	Files ScheduleFiles
 
 	pruned     string    // the last good backup when the files were last pruned
 	pruneAfter time.Time // set after a failure to prune
@@ -87,7 +78,7 @@ func (r *Scheduler) attempt(ctx context.Context, record fsm.ScheduledBackups, no
 	}
 	limited, cancel := context.WithTimeout(ctx, attemptLimit)
 	defer cancel()
-	result := fsm.BackupAttempt{After: record.Attempts, Member: r.Name}
+	result := fsm.BackupAttempt{After: record.Attempts, Member: r.Self.Name}
 	switch b, err := r.Files.MakeScheduled(limited); {
 	case ctx.Err() != nil || !r.Cluster.Leading():
 		return nil // the next leader makes the backup
@@ -98,5 +89,5 @@ func (r *Scheduler) attempt(ctx context.Context, record fsm.ScheduledBackups, no
 		result.Backup = &b
 		r.Log.Info("made a scheduled backup", "backup", b.Name, "copies", b.Copies)
 	}
-	return ledger.IgnoreConflict(ledger.Ledger{Proposer: r.Cluster}.Propose(ctx, fsm.OpBackupAttempt, result))
+	return ledger.IgnoreConflict(r.Propose(ctx, fsm.OpBackupAttempt, result))
 }

@@ -11,10 +11,13 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/testrecords"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // fixture is a member with a simulated clock and disk.
 type fixture struct {
+	nodetest.NoCluster
 	*testrecords.Records
 	t        *testing.T
 	runner   *Scheduler
@@ -33,7 +36,7 @@ func newFixture(t *testing.T, s model.BackupSchedule) *fixture {
 }
 
 func (f *fixture) restart() {
-	f.runner = &Scheduler{Name: "n1", Records: f, Cluster: f, Files: f, Log: slog.New(slog.DiscardHandler)}
+	f.runner = &Scheduler{Node: &node.Node{Self: model.Member{Name: "n1"}, Records: f, Cluster: f, Log: slog.New(slog.DiscardHandler)}, Files: f}
 }
 
 func (f *fixture) Leading() bool { return !f.follower }

@@ -24,7 +24,7 @@ func TestCopy_SlowLink(t *testing.T) {
 			return nil, ctx.Err()
 		})
 		k, b := c.members["n1"].keeper, model.Backup{Size: size}
-		p, err := k.ledger.Look()
+		p, err := k.Look()
 		c.do(err)
 		if k.copy(t.Context(), p, &b); len(b.Copies) != 2 {
 			t.Errorf("the backup is stored on %v: %s", b.Copies, b.Alone)

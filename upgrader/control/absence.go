@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -17,16 +18,9 @@ import (
 // its host. It applies the checks that an upgrade makes before a restart. The answer is advice: it
 // reserves nothing and stops nothing.
 
-// AbsenceCluster is the cluster access that a StopJudge needs.
-type AbsenceCluster interface {
-	peer.Caller
-	Voters() []string
-}
-
 // StopJudge decides whether members are safe to stop, from this member's view. It is safe for concurrent use.
 type StopJudge struct {
-	Records ledger.Records
-	Cluster AbsenceCluster
+	*node.Node
 	// Services is nil if no host has services.
 	Services AbsenceServices
 }
@@ -40,7 +34,7 @@ type AbsenceServices interface {
 // MayStop returns the state that the cluster would have without a member, given by ID or name. It returns a
 // Conflict problem with a reason and remedy if the others would lose quorum or the member is being upgraded.
 func (j *StopJudge) MayStop(ctx context.Context, name string) (model.Absence, error) {
-	p, err := ledger.Ledger{Records: j.Records}.Look()
+	p, err := j.Look()
 	if err != nil {
 		return model.Absence{}, err
 	}
@@ -52,6 +46,7 @@ func (j *StopJudge) judge(ctx context.Context, p ledger.Picture, name string) (m
 	if !known {
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
+	// The checks below see one run and one maintenance. So first choose those that could make the stop unsafe.
 	if p.Release != nil && p.Release.Turn != nil {
 		p = p.ForLateMembers()
 	}
@@ -64,6 +59,7 @@ func (j *StopJudge) judge(ctx context.Context, p ledger.Picture, name string) (m
 		p.Maintenance = &p.MoreMaintenances[0]
 	}
 	away := turnHolder(p)
+	// A host in its turn may take any service down with it, so no count of healthy members can allow a second one.
 	if up := p.Upgrade; kind.Of(up).TakesHost && up.Turn != nil {
 		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus run list)",
 			p.Members[up.Turn.Member].Name, kind.Of(up).Name(up.Archive)).About("members", m.Name)
@@ -127,6 +123,7 @@ func (j *StopJudge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m 
 		return slices.Contains(lacking.Down, p.Members[id].Name) || slices.Contains(lacking.Unready, p.Members[id].Name)
 	})
 	quorum, votes := len(voters)/2+1, slices.Contains(voters, m.ID)
+	// A voter can answer as healthy while the leader cannot reach it. Only an appended entry shows that it counts.
 	var lagging []string
 	if votes && len(healthy) >= quorum {
 		var err error

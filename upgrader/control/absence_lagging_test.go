@@ -37,7 +37,7 @@ func TestMayStop_LaggingVoterNotCounted(t *testing.T) {
 		"released leader":   {replicating{three, nil, map[string]error{"2": released, "3": released}}, ""},
 		"no leader":         {replicating{three, nil, map[string]error{"2": errors.New("there is no leader")}}, "cannot tell whether the other members can write without n1: there is no leader"},
 	} {
-		_, err := (&StopJudge{Cluster: c.cluster}).judge(t.Context(), absencePictureOf(c.cluster.members), "n1")
+		_, err := (&StopJudge{Node: nodeOf(c.cluster)}).judge(t.Context(), absencePictureOf(c.cluster.members), "n1")
 		if (err == nil) != (c.why == "") || err != nil && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.why)
 		}

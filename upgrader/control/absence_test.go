@@ -10,6 +10,9 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // members maps member ids to their health errors; nil is healthy.
@@ -25,6 +28,19 @@ func (m members) Voters() (ids []string) {
 }
 
 func (m members) Call(_ context.Context, member, _ string, _, _ any) error { return m[member] }
+
+// voters is the part of a cluster that a StopJudge uses.
+type voters interface {
+	peer.Caller
+	Voters() []string
+}
+
+func nodeOf(v voters) *node.Node {
+	return &node.Node{Cluster: struct {
+		voters
+		nodetest.NoCluster
+	}{voters: v}}
+}
 
 func absencePictureOf(m members) ledger.Picture {
 	p := ledger.Picture{Members: map[string]model.Member{"o": {ID: "o", Name: "observer"}}}
@@ -63,7 +79,7 @@ func TestMayStop_Quorum(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			p := absencePictureOf(c.cluster)
 			p.Upgrade = c.up
-			got, err := (&StopJudge{Cluster: c.cluster}).judge(t.Context(), p, c.stop)
+			got, err := (&StopJudge{Node: nodeOf(c.cluster)}).judge(t.Context(), p, c.stop)
 			if c.why != "" {
 				if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why) {
 					t.Errorf("got %+v, %v", got, err)
@@ -81,7 +97,7 @@ func TestMayStop_NotesRunningJob(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil}
 	p := absencePictureOf(cluster)
 	p.Job = &model.Job{ID: "J7", State: model.JobRunning, Runner: "2"}
-	j := &StopJudge{Cluster: cluster}
+	j := &StopJudge{Node: nodeOf(cluster)}
 	if _, err := j.judge(t.Context(), p, "n9"); model.KindOf(err) != model.NotFound {
 		t.Errorf("got %v", err)
 	}
@@ -109,7 +125,7 @@ func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 		{turn, "n1", "n2 has the turn in the patch of the hosts"},
 		{turn, "n2", "n2 has the turn in the patch of the hosts"},
 	} {
-		_, err := (&StopJudge{Cluster: cluster}).judge(t.Context(), c.p, c.stop)
+		_, err := (&StopJudge{Node: nodeOf(cluster)}).judge(t.Context(), c.p, c.stop)
 		if (err == nil) != (c.why == "") || err != nil && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why)) {
 			t.Errorf("stop %s: got %v, want %q", c.stop, err, c.why)
 		}
@@ -119,7 +135,7 @@ func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 func TestMayStop_ObserverWithoutQuorum(t *testing.T) {
 	for notes, second := range []error{nil, errors.New("no route to host")} {
 		cluster := members{"1": nil, "2": second}
-		got, err := (&StopJudge{Cluster: cluster}).judge(t.Context(), absencePictureOf(cluster), "observer")
+		got, err := (&StopJudge{Node: nodeOf(cluster)}).judge(t.Context(), absencePictureOf(cluster), "observer")
 		if err != nil || len(got.Notes) != notes {
 			t.Errorf("n2 answers %v: got %q, %v", second, got.Notes, err)
 		}

@@ -8,9 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Actions returns the operations that are currently possible, in display order.
-func (s *Service) Actions(p ledger.Picture) []view.Action { return actions(p, s.Cluster.Voters()) }
-
+// actions returns the operations that are currently possible, in display order.
 func actions(p ledger.Picture, voters []string) []view.Action {
 	all := []view.Action{}
 	if p.NoLeader != "" || p.Upgrade == nil { // no operation is possible

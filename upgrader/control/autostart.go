@@ -8,13 +8,14 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // The code in autostart*.go runs on the leader. It starts a scheduled upgrade when its time comes, or
-// records why it could not. Times and windows use the wall clock; see package schedule. The
-// decisions are in table.go.
+// records why it could not. Times and windows use the wall clock; see rollout/schedule.go. The
+// decisions are in autostart_table.go.
 
 const (
 	// TryEvery is the retry delay after a refused start.
@@ -26,30 +27,14 @@ const (
 	notesKept = 20
 )
 
-// AutostartCluster is the Starter's interface to the cluster.
-type AutostartCluster interface {
-	ledger.Proposer
-	Leading() bool
-}
-
-// AutostartConfig holds a Starter's dependencies.
-type AutostartConfig struct {
-	Cluster AutostartCluster
-	// Obstacles returns a start's effective options and its findings.
-	Obstacles func(context.Context, ledger.Picture, StartRequest) (model.Options, []model.Finding, error)
-	// Busy tells the loop's watchdog how long the next operation may take.
-	Busy func(time.Duration)
-	Now  func() time.Time
-}
-
 // Starter starts scheduled upgrades. It is not safe for concurrent use.
 type Starter struct {
-	AutostartConfig
+	*node.Node
+	Checker Obstacles
+	Now     func() time.Time
+
 	tried time.Time // time of the last try
 }
-
-// NewStarter returns a Starter.
-func NewStarter(c AutostartConfig) *Starter { return &Starter{AutostartConfig: c} }
 
 // StartDue acts only on the leader. It starts a scheduled upgrade that is due, drops one that is overdue, or
 // notes in the transcript that the window is closed.
@@ -86,7 +71,7 @@ func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.T
 // begin tries to start the scheduled upgrade, with the same checks as a manual start. Each distinct refusal
 // is noted once in the transcript.
 func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	a.Busy(startLimit)
+	a.Loop.Busy(startLimit)
 	up := p.Upgrade
 	o := StartRequest{Options: up.Schedule.Options, Exclude: []string{}, Unattended: true}
 	for _, id := range up.Schedule.Options.Exclude {
@@ -94,7 +79,7 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 			o.Exclude = append(o.Exclude, id)
 		}
 	}
-	options, found, err := a.Obstacles(ctx, p, o)
+	options, found, err := a.Checker.Obstacles(ctx, p, o, Quickly)
 	if err != nil {
 		return false, err
 	}
@@ -127,5 +112,5 @@ func (a *Starter) note(ctx context.Context, up *model.Upgrade, note, refusal str
 // propose commits a command. It ignores a conflict, since the next read of the record shows the change that
 // caused it.
 func (a *Starter) propose(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.IgnoreConflict(ledger.Ledger{Proposer: a.Cluster}.Propose(ctx, op, body))
+	return ledger.IgnoreConflict(a.Propose(ctx, op, body))
 }

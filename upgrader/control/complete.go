@@ -50,7 +50,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 			return model.Problemf(model.Refused, "option \"without\": the upgrade is held before its point of no return and is not waiting for a member: leave this option out")
 		}
 		note := "the step past the point of no return was approved by " + by
-		return explainConflict(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
+		return explainConflict(s.Propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
 	}
 	if changes, err := completable(p); !changes || err != nil {
 		return err
@@ -73,7 +73,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if len(ids) > 0 {
 		note += "; without " + strings.Join(report.Names(p, ids), ", ")
 	}
-	err = s.propose(ctx, fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: up.ID, Version: up.Archive.Version, Without: ids, Note: note})
+	err = s.Propose(ctx, fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: up.ID, Version: up.Archive.Version, Without: ids, Note: note})
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "the upgrade changed while it was being completed: %s and try again", report.StatusHint)
 	}
@@ -87,7 +87,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 // if the upgrade fails instead.
 func (s *Service) awaitFinalize(ctx context.Context, run *model.Upgrade) error {
 	for {
-		p, err := s.look()
+		p, err := s.Look()
 		switch up := p.ByID(run.ID); {
 		case err != nil:
 			return err

@@ -26,7 +26,7 @@ func TestConfirmed_RunMovesOn(t *testing.T) {
 	s, cluster := stagedFor(t, 1)
 	apply := applier(t, cluster)
 	apply(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u"})
-	shown, err := s.look()
+	shown, err := s.Look()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestConfirmed_FurtherAlertFires(t *testing.T) {
 	apply(fsm.OpAlertsPut, fsm.AlertsPut{Source: lease.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "ALERTS"}},
 		Server: model.AlertServer{URL: "http://shop.invalid"}})
 	look := func() ledger.Picture {
-		p, err := s.look()
+		p, err := s.Look()
 		if err != nil {
 			t.Fatal(err)
 		}

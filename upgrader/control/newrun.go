@@ -15,8 +15,8 @@ import (
 
 // This file checks and starts a run that is staged and started by one request, such as a patch or a service's restart.
 
-// DraftChecker runs the preflight checks.
-type DraftChecker interface {
+// Obstacles is the part of a Checker that judges a start. The simulator also starts runs that a Checker would refuse.
+type Obstacles interface {
 	Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error)
 }
 
@@ -28,7 +28,7 @@ type Draft struct {
 }
 
 // CheckDraft builds the record of the run that archive a describes, admits it beside the others in p, and collects its findings.
-func CheckDraft(ctx context.Context, checker DraftChecker, p ledger.Picture, a model.Archive, o StartRequest, by string) (d Draft, err error) {
+func CheckDraft(ctx context.Context, checker Obstacles, p ledger.Picture, a model.Archive, o StartRequest, by string) (d Draft, err error) {
 	if !o.At.IsZero() {
 		return d, model.Problemf(model.Refused, "run option at: only the start of a staged package can be scheduled: "+
 			"use --window, or for regular patches `theseus host schedule`")

@@ -24,7 +24,7 @@ func (s *Service) Pause(ctx context.Context, by string) error {
 	if changes, err := pausable(p); !changes || err != nil {
 		return err
 	}
-	return explainConflict(s.propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
+	return explainConflict(s.Propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
 }
 
 // pauseRefusal explains why an upgrade cannot be paused, and what can be paused instead.
@@ -52,9 +52,9 @@ func (s *Service) Resume(ctx context.Context, by string) error {
 		return err
 	}
 	if p.Upgrade.Paused == nil {
-		return explainConflict(s.propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.Job.ID, Rate: p.Job.Migration.Rate, Note: "resumed by " + by}), "resumed")
+		return explainConflict(s.Propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.Job.ID, Rate: p.Job.Migration.Rate, Note: "resumed by " + by}), "resumed")
 	}
-	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
+	return explainConflict(s.Propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
 }
 
 // accept resumes a working run despite a finding for which it would wait.
@@ -75,5 +75,5 @@ func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by stri
 			c.Note += "; it no longer waits for " + h.Why
 		}
 	}
-	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, c), "resumed")
+	return explainConflict(s.Propose(ctx, fsm.OpUpgradeResume, c), "resumed")
 }

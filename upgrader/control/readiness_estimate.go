@@ -114,7 +114,7 @@ func (c *Checker) writeCost(ctx context.Context) (time.Duration, error) {
 	var took []time.Duration
 	for range samples {
 		began := time.Now()
-		if err := (ledger.Ledger{Proposer: c.Cluster}).Propose(ctx, fsm.OpProbe, fsm.Probe{Member: c.Self.ID}); err != nil {
+		if err := c.Propose(ctx, fsm.OpProbe, fsm.Probe{Member: c.Self.ID}); err != nil {
 			return 0, err
 		}
 		took = append(took, time.Since(began))

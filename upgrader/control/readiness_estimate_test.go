@@ -2,15 +2,14 @@ package control
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -27,21 +26,20 @@ func (m fakeEstimates) Call(_ context.Context, member, _ string, _, out any) err
 }
 
 func (fakeEstimates) Voters() []string { return nil }
-func (fakeEstimates) Propose(context.Context, fsm.Command) (fsm.Answer, error) {
-	return fsm.Answer{}, nil
-}
-func (fakeEstimates) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
 
 // applied is a log without records.
-type applied struct{ ledger.Log }
+type applied struct {
+	nodetest.NoRecords
+}
 
 func (applied) Applied() uint64 { return 1 }
 
 func TestForecast_UsesSlowestMember(t *testing.T) {
-	c := &Checker{ReadinessConfig{Cluster: fakeEstimates{
+	c := &Checker{Node: nodeOf(fakeEstimates{
 		"n1": {Name: sample.Form, Items: 10, Commits: 1, Took: time.Minute},
 		"n2": {Name: sample.Form, Items: 1200, Commits: 12, Took: 2 * time.Minute},
-	}, Records: applied{}}}
+	})}
+	c.Records = applied{}
 	p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1"}, "n2": {ID: "n2"}, "n3": {ID: "n3"}},
 		Upgrade: &model.Upgrade{Archive: model.Archive{Migrations: []model.Migration{{Name: sample.Form, Phase: model.Migrate}}}}}
 	e := c.tryMigrations(t.Context(), p, model.Options{}, time.Second)

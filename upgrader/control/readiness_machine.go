@@ -53,7 +53,7 @@ func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, e
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
-	if a.Findings, err = c.Machine(ctx, q); err != nil {
+	if a.Findings, err = c.Jobs.Machine(ctx, q); err != nil {
 		return nil, err
 	}
 	a.Said = preflight.Wall()
@@ -70,7 +70,7 @@ func (c *Checker) answerReady(ctx context.Context, in json.RawMessage) (any, err
 	if q.Image == c.Self.Image {
 		return found, nil // already upgraded by hand, so nothing will change here
 	}
-	for _, w := range c.Prerequisites(ctx) {
+	for _, w := range c.Jobs.Prerequisites(ctx) {
 		found = append(found, c.Self.Name+": "+w)
 	}
 	return found, nil

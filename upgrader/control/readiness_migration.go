@@ -67,7 +67,7 @@ func (c *Checker) estimateOne(ctx context.Context, up *model.Upgrade, m model.Mi
 		return Estimate{Name: m.Name, Error: "earlier migrations used up the time limit"}
 	}
 	began := time.Now()
-	estimate, err := c.Estimate(ctx, up, m)
+	estimate, err := c.Migrator.Estimate(ctx, up, m)
 	e := Estimate{Name: m.Name, Items: estimate.Items, Commits: estimate.Commits, Took: time.Since(began)}
 	if err != nil {
 		var ended *exec.ExitError

@@ -6,6 +6,8 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -29,8 +31,8 @@ const (
 // It changes nothing.
 func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error) {
 	options, found := CheckAgainstRecords(p, c.Cluster.Voters(), o)
-	if e != OnlyRecords && c.Restarting != nil && !InProgress(p) {
-		restart, err := c.Restarting()
+	if e != OnlyRecords && !InProgress(p) {
+		restart, err := Restarting(c.Records)
 		if err != nil {
 			return options, nil, err
 		}
@@ -61,4 +63,16 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o StartReques
 		found = append(found, c.tryMigrations(ctx, p, options, runnableLimit).found...)
 	}
 	return options, found, nil
+}
+
+// Restarting returns the finding that refuses a run or a maintenance during a rolling restart of the members.
+func Restarting(r ledger.Records) ([]model.Finding, error) {
+	all, err := fsm.Read(r, (*fsm.View).Jobs)
+	for _, j := range all {
+		if j.Action == model.RestartAction && jobs.Active(&j) {
+			return []model.Finding{preflight.Hard(preflight.UnderWay, "a rolling restart of the members is in progress",
+				"wait for its end with `theseus jobs log "+j.ID+" --follow`")}, nil
+		}
+	}
+	return nil, err
 }

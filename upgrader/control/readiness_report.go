@@ -30,7 +30,7 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	if err != nil {
 		return model.CheckReport{}, err
 	}
-	p, err := ledger.Ledger{Records: c.Records}.Look()
+	p, err := c.Look()
 	if err != nil {
 		return model.CheckReport{}, err
 	}
@@ -54,7 +54,7 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 	if p.Upgrade != nil {
 		r.Version, r.Archive = p.Upgrade.Archive.Version, "sha256:"+p.Upgrade.Archive.Digest
 	}
-	limit := c.TrialLimit()
+	limit := c.Jobs.TrialLimit()
 	if p.Upgrade != nil {
 		for _, b := range p.Upgrade.Archive.Services {
 			limit += b.Timeout
@@ -161,7 +161,7 @@ func (c *Checker) answerCheck(ctx context.Context, in json.RawMessage) (any, err
 	if up.Phase.Status() == "working" {
 		return nil, model.Problemf(model.Conflict, "the upgrade is in progress, and has its own trial runs: %s", report.StatusHint)
 	}
-	return c.Try(ctx, up), nil
+	return c.Jobs.Try(ctx, up), nil
 }
 
 // releaseLine returns the release line of a version: 3.3 for 3.3.4.

@@ -35,13 +35,13 @@ type round struct {
 // Members returns the participants' obstacles to the staged upgrade, or to any upgrade if none is staged. It
 // changes nothing.
 func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options) ([]model.Finding, error) {
-	p, err := ledger.Ledger{Records: c.Records}.WithPast(p, p.Above)
+	p, err := ledger.WithPast(c.Records, p, p.Above)
 	if err != nil {
 		return nil, err
 	}
 	r := &round{checker: c, Picture: p, options: o}
 	if !kind.Of(p.Upgrade).MovesCluster {
-		r.found = c.Services(ctx, p, o)
+		r.found = c.Jobs.Findings(ctx, p, o)
 		r.applyIgnores()
 		return r.found, nil
 	}

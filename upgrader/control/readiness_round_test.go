@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/testrecords"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -41,7 +42,7 @@ func TestPreflight_UnhealthyMemberNotReportedAsDown(t *testing.T) {
 func TestPreflight_NamesDroppedTask(t *testing.T) {
 	before := &model.Upgrade{ID: "before", Phase: model.PhaseFinished, Completed: true,
 		Archive: model.Archive{Version: "1.1.0", Migrations: []model.Migration{{Name: "tidy", Phase: model.Task}}}}
-	r := &round{checker: &Checker{ReadinessConfig: ReadinessConfig{Records: testrecords.New(t, fsm.Level)}}}
+	r := &round{checker: &Checker{Node: &node.Node{Records: testrecords.New(t, fsm.Level)}}}
 	r.Release, r.Upgrade = before, &model.Upgrade{ID: "next"}
 	found, err := r.checkLeftoverMigrations()
 	if err != nil || len(found) != 1 || found[0].Severity != model.Soft || !strings.Contains(found[0].What, "tidy") {

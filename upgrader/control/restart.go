@@ -24,12 +24,12 @@ func (s *Service) StartRestart(ctx context.Context, service string, body []byte,
 	return StartDraft(check, func(d Draft) error {
 		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(d.Upgrade.Options.Probation))
 		note += AcceptedFindings(by, d.Findings)
-		return s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *d.Upgrade, Beside: d.Beside, Note: note})
+		return s.Propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *d.Upgrade, Beside: d.Beside, Note: note})
 	})
 }
 
 func (s *Service) checkRestart(ctx context.Context, service string, o StartRequest, by string) (Draft, error) {
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return Draft{}, err
 	}

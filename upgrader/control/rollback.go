@@ -60,7 +60,7 @@ func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []stri
 	if up.Outage.BarsRollback() && !restored {
 		c.Ignore = ignore
 	}
-	return explainConflict(s.propose(ctx, fsm.OpUpgradeRollback, c), "rolled back")
+	return explainConflict(s.Propose(ctx, fsm.OpUpgradeRollback, c), "rolled back")
 }
 
 // refuseRisks refuses a rollback whose undo may drop writes, or has no copy, unless the operator ignores that. The
@@ -90,7 +90,7 @@ func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, ignore []st
 // refuseSilentHosts refuses a rollback that would stop the serving instances, and then wait for a host that is down.
 func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, restored bool) error {
 	o := p.Upgrade.Outage
-	if !o.BarsRollback() || o.Active() || s.Ping == nil {
+	if !o.BarsRollback() || o.Active() || s.Cluster.Ping == nil {
 		return nil
 	}
 	needed := map[string]bool{}
@@ -101,7 +101,7 @@ func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, resto
 	silent := peer.Everyone(ctx, p.Only(needed).Without(s.Self.ID).Members, func(ctx context.Context, m model.Member) []string {
 		ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 		defer cancel()
-		if s.Ping(ctx, m.ID) != nil {
+		if s.Cluster.Ping(ctx, m.ID) != nil {
 			return []string{m.Name}
 		}
 		return nil
@@ -120,6 +120,6 @@ func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, resto
 
 // cancelRollback cancels a rollback that has only undone migrations so far.
 func (s *Service) cancelRollback(ctx context.Context, up *model.Upgrade, by string) error {
-	return explainConflict(s.propose(ctx, fsm.OpRollbackCancel, fsm.UpgradeRef{ID: up.ID,
+	return explainConflict(s.Propose(ctx, fsm.OpRollbackCancel, fsm.UpgradeRef{ID: up.ID,
 		Note: "rollback cancelled by " + by + ": the upgrade continues, and migrations that were undone run again"}), "cancelled")
 }

@@ -20,7 +20,7 @@ func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Option
 	if !at.IsZero() {
 		later.At = model.Stamp(at)
 	}
-	err := s.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
+	err := s.Propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
 		ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Schedule: later, Note: rollout.NoteScheduled + by + ": " + rollout.WhenText(later, time.Now())})
 	return explainConflict(err, "scheduled")
 }
@@ -33,7 +33,7 @@ func (s *Service) Cancel(ctx context.Context, by string) error {
 		return err
 	}
 	if p.Upgrade != nil && p.Upgrade.Schedule != nil {
-		err := s.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
+		err := s.Propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
 			ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Note: rollout.NoteCancelled + by})
 		if !errors.Is(err, fsm.ErrConflict) {
 			return err

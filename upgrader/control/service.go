@@ -8,20 +8,10 @@ import (
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/stage"
 )
-
-// Cluster is the Service's interface to the cluster.
-type Cluster interface {
-	ledger.Proposer
-	Voters() []string
-}
-
-// ControlChecker runs the preflight checks.
-type ControlChecker interface {
-	Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error)
-}
 
 // Data tells whether the migrations of the user data are complete.
 type Data interface {
@@ -29,46 +19,25 @@ type Data interface {
 	Ready(ctx context.Context, p ledger.Picture) error
 }
 
-// Uploads receives packages.
-type Uploads interface {
-	Stage(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error)
-}
-
-// Config holds a Service's dependencies.
-type Config struct {
-	Self    model.Member
-	Records ledger.Records
-	Cluster Cluster
-	Checker ControlChecker
+// Service handles operators' requests. It is safe for concurrent use.
+type Service struct {
+	*node.Node
+	Checker Obstacles
 	Data    Data
-	Uploads Uploads
+	Uploads *stage.Receiver
 	// Deleted waits until the unstaged package is deleted on this member.
 	Deleted func(context.Context) error
 	// Unwell probes the instances of a finished upgrade of services, and describes those that are
 	// not known to be healthy, by member ID. It may be nil.
 	Unwell func(context.Context, ledger.Picture) map[string]string
-	// Ping checks that a member answers. It is needed for the rollback of an offline migration.
-	Ping func(ctx context.Context, member string) error
 	// Started asks the hosts of a halted outage, and returns why its service may have run since the backup, or "".
 	Started func(context.Context, ledger.Picture) string
-}
-
-// Service handles operators' requests. It is safe for concurrent use.
-type Service struct{ Config }
-
-// New returns a Service.
-func New(c Config) *Service { return &Service{c} }
-
-func (s *Service) look() (ledger.Picture, error) { return ledger.Ledger{Records: s.Records}.Look() }
-
-func (s *Service) propose(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.Ledger{Proposer: s.Cluster}.Propose(ctx, op, body)
 }
 
 // lookForTarget is like look, for the run that the request names. It fails if that run is not on record. Each
 // command then carries that upgrade's ID, so it also fails with a conflict if the upgrade is replaced later.
 func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, error) {
-	p, err := s.look()
+	p, err := s.Look()
 	p = p.Targeted(ctx)
 	switch {
 	case err != nil:

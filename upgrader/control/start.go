@@ -86,13 +86,13 @@ func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, 
 	if p.Cluster.Level >= fsm.WayBackLevel {
 		c.By = by
 	}
-	return s.propose(ctx, fsm.OpUpgradeStart, c)
+	return s.Propose(ctx, fsm.OpUpgradeStart, c)
 }
 
 // afterLostRace handles a start that conflicted with a concurrent request. It returns no error if
 // that request was an equivalent start.
 func (s *Service) afterLostRace(before ledger.Picture, o StartRequest) error {
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (s *Service) afterLostRace(before ledger.Picture, o StartRequest) error {
 // options. It refuses a cluster of more than one member before reading the body. No restart happens
 // while its request is open.
 func (s *Service) Inline(ctx context.Context, in stage.Request) (info model.BlobInfo, outcome stage.Outcome, err error) {
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return info, 0, err
 	}

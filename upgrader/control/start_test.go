@@ -12,11 +12,14 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // soloCluster is a cluster of one without findings, which applies proposals directly to its store.
 type soloCluster struct {
+	nodetest.NoCluster
 	store *store.Store
 	index uint64
 }
@@ -56,8 +59,8 @@ func stagedFor(t *testing.T, members int, migrations ...model.Migration) (*Servi
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	checker := NewChecker(ReadinessConfig{Cluster: l, Records: s, Comparer: &drive.Comparer{CompareConfig: drive.CompareConfig{Cluster: l}}})
-	return New(Config{Records: s, Cluster: l, Checker: checker}), l
+	checker := &Checker{Node: &node.Node{Cluster: l, Records: s}, Comparer: &drive.Comparer{Node: &node.Node{Cluster: l}}}
+	return &Service{Node: &node.Node{Records: s, Cluster: l}, Checker: checker}, l
 }
 
 func TestStart_WhileRunning(t *testing.T) {
@@ -163,7 +166,7 @@ func TestStart_NoteDescribesCompletion(t *testing.T) {
 		if err := s.Start(t.Context(), []byte(c.body), "admin"); err != nil {
 			got = err.Error()
 		}
-		p, err := s.look()
+		p, err := s.Look()
 		if err != nil {
 			t.Fatal(err)
 		}

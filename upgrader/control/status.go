@@ -12,7 +12,10 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/notify"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
@@ -21,38 +24,10 @@ import (
 // migration progress, usable features, and the plan to another version. Any member answers from its
 // own records, without waiting for another. Package report does the formatting.
 
-// Records reads this member's copy of the replicated records.
-type Records interface {
-	ledger.Records
-	// Applied returns the index of the last applied entry.
-	Applied() uint64
-}
-
-// StatusCluster is the Status's interface to the cluster.
-type StatusCluster interface {
-	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
-	Unable() map[string]string
-	// NoLeader returns why this member knows no leader, with a remedy, or "" if it knows one.
-	NoLeader() string
-}
-
-// StatusComparer compares the members' records.
-type StatusComparer interface {
-	// Differ returns, by ID, the members whose records differ, each with a remedy. The key "" stands for all
-	// members.
-	Differ() map[string]string
-}
-
-// StatusConfig holds a Status's dependencies.
-type StatusConfig struct {
-	Self     model.Member
-	Records  Records
-	Cluster  StatusCluster
-	Comparer StatusComparer
-	// Actions returns the operations that an operator can request now.
-	Actions func(ledger.Picture) []view.Action
-	// Notifications returns the problems with sending notifications.
-	Notifications func(ledger.Records) ([]string, error)
+// Status answers queries from this member's records. It is safe for concurrent use.
+type Status struct {
+	*node.Node
+	Comparer *drive.Comparer
 	// Instances returns the last probes of the services on this member's host. It may be nil.
 	Instances func() (all []model.Instance, known bool)
 	// Host returns the state of this member's host, if that is enabled. It may be nil.
@@ -61,19 +36,9 @@ type StatusConfig struct {
 	Calls func(now time.Time) ([]model.OperatorCall, error)
 	// Companions names the other units that an upgrade of services stops. It may be nil.
 	Companions func(ledger.Picture) []string
-}
-
-// Status answers queries from this member's records. It is safe for concurrent use.
-type Status struct {
-	StatusConfig
 
 	mu       sync.Mutex          // guards rendered
 	rendered map[string]rendered // by the name of the run; "" is the tracking profile
-}
-
-// NewStatus returns a Status.
-func NewStatus(c StatusConfig) *Status {
-	return &Status{StatusConfig: c, rendered: map[string]rendered{}}
 }
 
 // rendered is a cached tracking profile, with the log index and member states that it was rendered for.
@@ -91,8 +56,6 @@ func (r rendered) isFresh() bool {
 	return time.Since(r.at) < time.Second && !report.Outlived(r.profile)
 }
 
-func (r *Status) look() (ledger.Picture, error) { return ledger.Ledger{Records: r.Records}.Look() }
-
 // Profile returns the tracking profile, or a NotFound problem if nothing is staged. It is cached until the
 // records change, so the caller must not modify it.
 func (r *Status) Profile() (model.Profile, error) { return r.ProfileOf("") }
@@ -101,6 +64,9 @@ func (r *Status) Profile() (model.Profile, error) { return r.ProfileOf("") }
 func (r *Status) ProfileOf(name string) (model.Profile, error) {
 	index, unable, noLeader := r.Records.Applied(), r.unable(), r.Cluster.NoLeader()
 	r.mu.Lock()
+	if r.rendered == nil {
+		r.rendered = map[string]rendered{}
+	}
 	maps.DeleteFunc(r.rendered, func(_ string, old rendered) bool { return old.index != index })
 	last, known := r.rendered[name]
 	r.mu.Unlock()
@@ -119,7 +85,7 @@ func (r *Status) ProfileOf(name string) (model.Profile, error) {
 
 // Runs returns the runs on record, newest first. The history, which may hold megabytes, is optional.
 func (r *Status) Runs(withHistory bool) ([]model.Run, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +99,7 @@ func (r *Status) Runs(withHistory bool) ([]model.Run, error) {
 			return nil, err
 		}
 	}
-	p, err = ledger.Ledger{Records: r.Records}.WithFormer(p, past...)
+	p, err = ledger.ReadFormer(r.Records, p, past...)
 	return report.Runs(p, past), err
 }
 
@@ -148,7 +114,7 @@ func (r *Status) renderPast(p ledger.Picture, name string) (model.Profile, error
 				return model.Profile{}, err
 			}
 			p.Past = past
-			p, err = ledger.Ledger{Records: r.Records}.WithFormer(p, up)
+			p, err = ledger.ReadFormer(r.Records, p, up)
 			return report.PastProfile(p, up), err
 		}
 	}
@@ -156,7 +122,7 @@ func (r *Status) renderPast(p ledger.Picture, name string) (model.Profile, error
 }
 
 func (r *Status) render(name string, unable map[string]string, noLeader string) (model.Profile, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return model.Profile{}, err
 	}
@@ -183,7 +149,7 @@ func (r *Status) render(name string, unable map[string]string, noLeader string) 
 	if run.ExpectedEnd, err = r.expected(p); err != nil {
 		return model.Profile{}, err
 	}
-	run.Actions = append([]view.Action{}, r.Actions(p)...)
+	run.Actions = append([]view.Action{}, actions(p, r.Cluster.Voters())...)
 	run.Confirm = report.States(p, run.Actions)
 	profile := run.Profile()
 	if len(p.Upgrade.Archive.Migrations) == 0 {
@@ -205,7 +171,7 @@ func (r *Status) forRun(p ledger.Picture, up *model.Upgrade) (ledger.Picture, er
 
 // Issues returns the cluster's problems, whether or not an upgrade is staged.
 func (r *Status) Issues() ([]string, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -213,13 +179,13 @@ func (r *Status) Issues() ([]string, error) {
 	if p, err = r.forDisplay(p, r.unable()); err != nil {
 		return nil, err
 	}
-	more, err := r.Notifications(r.Records)
+	more, err := notify.Issues(r.Records)
 	return append(append(report.Issues(p), rootNotes(p)...), more...), err
 }
 
 // ServiceCalls returns those Issues about the services' data that wait for a person.
 func (r *Status) ServiceCalls() ([]string, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -245,7 +211,7 @@ func rootNotes(p ledger.Picture) (notes []string) {
 
 // Figures returns the metrics of the cluster and its upgrade.
 func (r *Status) Figures() (report.Figures, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return report.Figures{}, err
 	}
@@ -285,7 +251,7 @@ func (r *Status) Progress() (model.MigrationReport, error) { return r.dataReport
 // Features lists this version's features, and why any of them are off. A feature is usable only if the
 // leader's version has it.
 func (r *Status) Features() ([]model.Feature, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -311,7 +277,7 @@ func (r *Status) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.Mig
 	if err != nil {
 		return m, err
 	}
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return m, err
 	}
@@ -336,7 +302,7 @@ func (r *Status) expected(p ledger.Picture) (end string, err error) {
 
 // Plan returns the upgrade path from the cluster version to the version to; see PlanTo.
 func (r *Status) Plan(to string, known []string) (model.Plan, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return model.Plan{}, err
 	}
@@ -359,11 +325,11 @@ func (r *Status) past() (all []model.Upgrade, err error) {
 // forDisplay adds the fields of p that are only for display.
 func (r *Status) forDisplay(p ledger.Picture, unable map[string]string) (ledger.Picture, error) {
 	p.Unable = unable
-	p, err := ledger.Ledger{Records: r.Records}.WithFormer(p)
+	p, err := ledger.ReadFormer(r.Records, p)
 	if err != nil {
 		return p, err
 	}
-	return ledger.Ledger{Records: r.Records}.WithPast(p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
+	return ledger.WithPast(r.Records, p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
 }
 
 // unable returns, by ID, why members cannot work or how their records differ. The key "" stands for all

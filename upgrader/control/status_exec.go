@@ -17,7 +17,7 @@ const (
 // Exec answers Digital Rebar's request that one member upgrade itself. Members act on the record, not on
 // messages, so it only reports the recorded state.
 func (r *Status) Exec() (ExecAnswer, error) {
-	p, err := r.look()
+	p, err := r.Look()
 	if err != nil {
 		return 0, err
 	}

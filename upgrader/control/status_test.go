@@ -9,13 +9,16 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // fakeCluster has a leader, and members that cannot work.
-type fakeCluster struct{ unable map[string]string }
+type fakeCluster struct {
+	nodetest.NoCluster
+	unable map[string]string
+}
 
 func (s fakeCluster) Unable() map[string]string { return s.unable }
 func (fakeCluster) NoLeader() string            { return "" }
@@ -36,8 +39,7 @@ func readerAfter(t *testing.T, more ...fsm.Command) *Status {
 			t.Fatalf("%s: %v", c.Op, a.Err())
 		}
 	}
-	return NewStatus(StatusConfig{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &drive.Comparer{},
-		Cluster: fakeCluster{}, Actions: func(ledger.Picture) []view.Action { return nil }})
+	return &Status{Node: &node.Node{Records: s, Cluster: fakeCluster{}}, Comparer: &drive.Comparer{}}
 }
 
 func TestIssues_RootNotes(t *testing.T) {
@@ -81,3 +83,5 @@ func TestPastRun_RemovedHostByShortID(t *testing.T) {
 		t.Errorf("the history: %+v, %v", past, err)
 	}
 }
+
+func (fakeCluster) Voters() []string { return nil }

@@ -35,7 +35,7 @@ func (s *Service) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 
 func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (outcome model.Unstaged, err error) {
 	if p.Staging != nil {
-		err := s.propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
+		err := s.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
 		return outcome, explainConflict(err, "deleted")
 	}
 	up := p.Upgrade
@@ -59,7 +59,7 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (out
 	if up.KeepsResult() {
 		c.By = by
 	}
-	if err := s.propose(ctx, fsm.OpUpgradeClear, c); err != nil {
+	if err := s.Propose(ctx, fsm.OpUpgradeClear, c); err != nil {
 		return outcome, explainConflict(err, "deleted")
 	}
 	return outcome, s.Deleted(ctx)
@@ -69,7 +69,7 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (out
 func (s *Service) stop(ctx context.Context, p ledger.Picture, by string) error {
 	id, note := p.Upgrade.ID, "stop asked by "+by
 	if fsm.Gate(fsm.OpUpgradeAbort, p.Cluster) != nil {
-		return s.propose(ctx, fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id, Note: note})
+		return s.Propose(ctx, fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id, Note: note})
 	}
-	return s.propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: id, By: by, Note: note})
+	return s.Propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: id, By: by, Note: note})
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/spec"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -16,33 +17,19 @@ import (
 // read through it, and its records. Operators run it after an upgrade or at any other time. It
 // writes only the canary record.
 
-// VerifyCluster is the cluster access that a Verifier needs.
-type VerifyCluster interface {
-	peer.Caller
-	// ReadIndex waits until the local records have every write committed before the call.
-	ReadIndex(ctx context.Context) error
-	// Unable returns the impaired members by id, each with a reason.
-	Unable() map[string]string
-}
-
 // VerifyCanary writes a test record through one member and reads it through others.
 type VerifyCanary interface {
 	Write(ctx context.Context, member string, c model.Canary) error
 	Read(ctx context.Context, member string) (model.Canary, error)
 }
 
-// VerifyConfig holds a Verifier's dependencies.
-type VerifyConfig struct {
-	Cluster  VerifyCluster
-	Records  ledger.Records
-	Canary   VerifyCanary
-	Comparer ReadinessComparer
-	Services VerifyServices // nil skips the services
-	Hosts    VerifyHosts    // nil skips the hosts
-}
-
 // Verifier verifies clusters.
-type Verifier struct{ VerifyConfig }
+type Verifier struct {
+	*node.Node
+	Canary   VerifyCanary
+	Comparer *drive.Comparer
+	Services VerifyServices // nil skips the services
+}
 
 // PathStanding asks a member for its version and health.
 const PathStanding = "/upgrade/standing"
@@ -60,7 +47,7 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err := v.Cluster.ReadIndex(ctx); err != nil {
 		return model.VerifyReport{}, err
 	}
-	p, err := (ledger.Ledger{Records: v.Records}).Look()
+	p, err := v.Look()
 	if err != nil {
 		return model.VerifyReport{}, err
 	}

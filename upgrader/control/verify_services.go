@@ -23,10 +23,6 @@ type VerifyServices interface {
 	// Inspect probes every instance of a service, and looks for local changes to its files. Both results are
 	// keyed by member ID.
 	Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error)
-}
-
-// VerifyHosts inspects how the hosts run a service.
-type VerifyHosts interface {
 	// Hazards returns the conditions that would prevent an instance's upgrade or restart.
 	Hazards(ctx context.Context, members map[string]model.Member, service string) []model.Finding
 	// Unmigrated asks the checks of a service's migrations on every host.
@@ -59,11 +55,11 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 			v.addFinding(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name, Service: name,
 				What: fmt.Sprintf("%s could not be probed: %v", name, peer.Silence(err)), Remedy: "check that theseusd runs there"})
 		}
-		if v.by.Hosts != nil {
+		if v.by.Services != nil {
 			answering := maps.Clone(v.Members)
 			maps.DeleteFunc(answering, func(id string, _ model.Member) bool { return silent[id] != nil })
-			hazards := v.by.Hosts.Hazards(ctx, v.Members, name)
-			for _, f := range append(hazards, v.by.Hosts.Unmigrated(ctx, answering, name)...) {
+			hazards := v.by.Services.Hazards(ctx, v.Members, name)
+			for _, f := range append(hazards, v.by.Services.Unmigrated(ctx, answering, name)...) {
 				f.Service = name
 				v.addFinding(f)
 			}

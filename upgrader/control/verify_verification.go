@@ -142,7 +142,7 @@ func (v *verification) addIssues() error {
 	p := v.Picture
 	p.Upgrade = p.Record()
 	p.Unable = v.by.Cluster.Unable()
-	p, err := ledger.Ledger{Records: v.by.Records}.WithPast(p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
+	p, err := ledger.WithPast(v.by.Records, p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
 	p.Others = nil // a failure in another run says nothing about this upgrade
 	for _, issue := range report.PresentIssues(p) {
 		asDrift := func(f model.Finding) bool {

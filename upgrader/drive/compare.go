@@ -2,14 +2,12 @@ package drive
 
 import (
 	"context"
-	"encoding/json"
-	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -19,51 +17,11 @@ import (
 //
 // A member that disagrees with the majority is told so, and takes itself out of service.
 
-// CompareRecords gives access to this member's records.
-type CompareRecords interface {
-	// Applied returns the last applied log index.
-	Applied() uint64
-	WaitApplied(ctx context.Context, index uint64) error
-	// WantDigest requests a digest when the records reach index, without writing to the log.
-	WantDigest(index uint64) error
-	DigestAt(index uint64) (digest string, known bool)
-}
-
-// CompareService controls whether this member serves.
-type CompareService interface {
-	// Fault returns why the member is out of service, or nil.
-	Fault() error
-	// Outvoted takes the member out of service because a majority has different records at index. again means
-	// that the member has resynced too often and must wait for an operator.
-	Outvoted(index uint64, again bool)
-}
-
-// CompareCluster is the cluster access that a Comparer needs.
-type CompareCluster interface {
-	Leading() bool
-	Voters() []string
-	// Propose commits a command and returns when it is applied here.
-	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// Call sends a request to any member, including this one.
-	Call(ctx context.Context, member, path string, in, out any) error
-	// Handle registers a handler for such requests.
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-}
-
-// CompareConfig holds a Comparer's dependencies.
-type CompareConfig struct {
-	Self    model.Member
-	Records CompareRecords
-	Service CompareService
-	Cluster CompareCluster
-	Look    func() (ledger.Picture, error) // reads the current records
-	Log     *slog.Logger
-}
-
 // Comparer compares the members' records. The leader does so periodically, not only during upgrades and
 // verification (rule S30). It writes to the log only when the members cannot otherwise agree on an index.
 type Comparer struct {
-	CompareConfig
+	*node.Node
+
 	schedule  schedule
 	unmatched int // consecutive comparisons without a common index
 	outvoted  map[string]outvotes
@@ -73,8 +31,8 @@ type Comparer struct {
 }
 
 // NewComparer returns a Comparer and registers its member-to-member handlers.
-func NewComparer(config CompareConfig) *Comparer {
-	c := &Comparer{CompareConfig: config, outvoted: map[string]outvotes{}}
+func NewComparer(n *node.Node) *Comparer {
+	c := &Comparer{Node: n, outvoted: map[string]outvotes{}}
 	c.Cluster.Handle(pathDigest, c.handleDigest)
 	c.Cluster.Handle(pathRecords, c.handleRecords)
 	c.Cluster.Handle(pathCompared, c.handleResult)
@@ -109,7 +67,7 @@ func (c *Comparer) Attend(ctx context.Context, now time.Time) error {
 		c.schedule, c.unmatched = schedule{}, 0
 		return nil
 	}
-	p, err := c.Look()
+	p, err := c.lookAtDaemon()
 	if err != nil || p.Staging != nil || rolling(p) {
 		return err // an upgrade does its own comparison before each turn
 	}
@@ -221,4 +179,9 @@ func (c *Comparer) broadcast(ctx context.Context, p ledger.Picture, r compared) 
 	}
 	wg.Wait()
 	c.applyResult(r)
+}
+
+func (c *Comparer) lookAtDaemon() (ledger.Picture, error) {
+	p, err := c.Look()
+	return p.Daemon(), err
 }

@@ -44,11 +44,11 @@ func (c *Comparer) handleRecords(ctx context.Context, in json.RawMessage) (any, 
 	if err := json.Unmarshal(in, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
-	if err := c.Service.Fault(); err != nil {
+	if err := c.Store.Fault(); err != nil {
 		return nil, model.Problemf(model.Unavailable, "%v", err)
 	}
 	if !q.Marked {
-		if err := c.Records.WantDigest(q.Index); err != nil {
+		if err := c.Store.WantDigest(q.Index); err != nil {
 			return nil, model.Problemf(model.Conflict, "digest the records at index %d: %w", q.Index, err)
 		}
 	}
@@ -76,11 +76,11 @@ func (c *Comparer) applyResult(r compared) (out bool) {
 	c.differ = r.Differ
 	c.mu.Unlock()
 	again, listed := r.Outvoted[c.Self.ID]
-	digest, known := c.Records.DigestAt(r.Index)
-	if !listed || !known || slices.Contains(r.Majority, digest) || c.Service.Fault() != nil {
+	digest, known := c.Store.DigestAt(r.Index)
+	if !listed || !known || slices.Contains(r.Majority, digest) || c.Store.Fault() != nil {
 		return false
 	}
-	c.Service.Outvoted(r.Index, again)
+	c.Store.Outvoted(r.Index, again)
 	return true
 }
 
@@ -115,7 +115,7 @@ func (c *Comparer) digestAt(ctx context.Context, index uint64) (string, error) {
 		return "", err
 	}
 	for pause := time.Millisecond; ; pause = min(pause+pause/4, maxDigestPoll) {
-		if digest, known := c.Records.DigestAt(index); known {
+		if digest, known := c.Store.DigestAt(index); known {
 			return digest, nil
 		}
 		if !sleep.For(ctx, pause) {

@@ -9,11 +9,13 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // electorate is a Cluster that implements only Voters.
 type electorate struct {
-	CompareCluster
+	nodetest.NoCluster
 	voters []string
 }
 
@@ -37,7 +39,7 @@ func TestCompare_OnlyMinorityLeavesService(t *testing.T) {
 		for i := range voters {
 			e.voters = append(e.voters, fmt.Sprint("n", i))
 		}
-		c := &Comparer{CompareConfig: CompareConfig{Cluster: e}}
+		c := &Comparer{Node: &node.Node{Cluster: e}}
 		r := c.judge(p, 1, digests)
 		stay, opinions := 0, map[string]bool{}
 		for _, id := range e.voters {

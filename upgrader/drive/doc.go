@@ -3,4 +3,6 @@
 //
 // The tables know one run, so the driver gives them each open run in turn, as Picture.For. It keeps separate clocks
 // and answers for each run, and needs none of them after a crash.
+//
+// The Comparer, in compare*.go, detects members whose records have diverged.
 package drive

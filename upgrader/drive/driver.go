@@ -3,7 +3,6 @@ package drive
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -12,39 +11,21 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Cluster is the Driver's interface to the cluster.
-type Cluster interface {
-	ledger.Proposer
-	peer.Caller
-	Leading() bool
-	Voters() []string
-	HandOver(ctx context.Context, to string) error
-	// Ping checks that a member answers.
-	Ping(ctx context.Context, member string) error
-}
-
 // Config holds a Driver's dependencies.
 type Config struct {
-	Self    model.Member
-	Cluster Cluster
-	// Applied returns the log index that this member has applied.
-	Applied func() uint64
+	*node.Node
 	// Daemon carries out upgrades of theseusd, and Services every other kind of run.
 	Daemon, Services Subject
 	// Apart describes the members whose records differ.
 	Apart func(context.Context, ledger.Picture) ([]string, error)
-	// InContact, if set, reports whether a member answers the leader's heartbeats and has announced no fault.
-	InContact func(member string) bool
 	// Near, if set, is called when this member's turn becomes imminent, or stops being so.
 	Near func(bool)
-	// Busy tells the loop's watchdog how long the next operation may take.
-	Busy func(time.Duration)
 	Now  func() time.Time
-	Log  *slog.Logger
 }
 
 // ErrNoEffect is returned for an effect that the subject does not implement.
@@ -103,7 +84,7 @@ func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, 
 	if a.Op == "" {
 		return false, nil
 	}
-	return true, d.propose(ctx, a.Op, a.Body)
+	return true, d.Propose(ctx, a.Op, a.Body)
 }
 
 // notifyNear lets this member prepare for its turn during the turns before it.
@@ -127,14 +108,14 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	a := rollout.Next(p.Upgrade, d.See(p))
 	switch {
 	case a.Op != "":
-		err := withCrashPoint(a, func() error { return d.propose(ctx, a.Op, a.Body) })
+		err := withCrashPoint(a, func() error { return d.Propose(ctx, a.Op, a.Body) })
 		if floor, moved := a.Body.(fsm.ClusterFloor); moved && err == nil {
 			d.Log.Info("the minimum leader version is "+floor.Version, "before", floor.Before)
 		}
 		return true, err
 	case a.Do != "":
 		err := ledger.ByName(d.do(ctx, a, p), p.Members)
-		d.Busy(actLimit)
+		d.Loop.Busy(actLimit)
 		if errors.Is(err, errRetryLater) {
 			return false, nil
 		}
@@ -149,17 +130,13 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	return d.recordElapsed(ctx, p)
 }
 
-func (d *Driver) propose(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.Ledger{Proposer: d.Cluster}.Propose(ctx, op, body)
-}
-
 // do performs an effect, which is any action other than a proposal. Effects can be repeated: the record, not
 // this process, remembers whether one is still needed.
 func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) error {
-	d.Busy(2 * actLimit)
+	d.Loop.Busy(2 * actLimit)
 	switch a.Do {
 	case rollout.Survey:
-		d.Busy(peer.Limit + CompareLimit)
+		d.Loop.Busy(peer.Limit + CompareLimit)
 		return d.survey(ctx, p, a.To)
 	case rollout.AskHealth:
 		err := d.askHealth(ctx, p, a.To)

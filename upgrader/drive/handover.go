@@ -31,7 +31,7 @@ func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) erro
 	leader, took := p.Members[to].Name, rollout.Span(d.Now().Sub(began).Round(time.Millisecond))
 	op, body := fsm.UpgradeEvent{ID: p.Upgrade.ID, Member: d.Self.ID, Leader: leader, Took: took,
 		Note: fmt.Sprintf("%s: %s%s in %s", d.Self.Name, rollout.HandedOver, leader, took)}.Command(p.Cluster)
-	if err := d.propose(ctx, op, body); err != nil {
+	if err := d.Propose(ctx, op, body); err != nil {
 		d.Log.Warn("could not add the leadership transfer to the transcript", "error", err)
 	}
 	return nil
@@ -46,5 +46,5 @@ func (d *Driver) stepAside(ctx context.Context, p ledger.Picture, to string) err
 	}
 	note := fmt.Sprintf("%s leads while it runs version %s (the cluster version is %s), although a member on version %s has led before: no member on that newer version took over",
 		d.Self.Name, d.Self.Version, p.Cluster.Version, p.Cluster.Floor)
-	return errors.Join(err, ledger.IgnoreConflict(d.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: note})))
+	return errors.Join(err, ledger.IgnoreConflict(d.Propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: note})))
 }

@@ -31,7 +31,7 @@ func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string)
 	}
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
-	target := d.Applied()
+	target := d.Records.Applied()
 	for pause := time.Millisecond; ; pause = min(2*pause, maxPollInterval) {
 		h, err := peer.Ask(ctx, d.Cluster, member)
 		if err != nil {

@@ -13,6 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
@@ -21,7 +23,7 @@ import (
 // fakePeers is a cluster led by n1, with the other members' health responses. A member without a response is
 // down.
 type fakePeers struct {
-	Cluster
+	nodetest.NoCluster
 	health map[string]peer.Health
 	busy   string // a member that is up but not ready
 }
@@ -44,17 +46,21 @@ func (o fakePeers) Call(_ context.Context, member, _ string, _, out any) error {
 // members is a Subject that only surveys the members.
 type members struct {
 	idleSubject
-	cluster Cluster
+	cluster node.Cluster
 }
 
 func (m members) Survey(ctx context.Context, p ledger.Picture) (Survey, error) {
 	return SurveyMembers(ctx, m.cluster, "n1", p), nil
 }
 
-func newDriver(o Cluster) *Driver {
-	return New(Config{Self: model.Member{ID: "n1", Name: "n1"}, Cluster: o, Applied: func() uint64 { return 7 },
-		Daemon: members{cluster: o},
-		Busy:   func(time.Duration) {}, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+// atSeven is a log that has applied seven entries.
+type atSeven struct{ nodetest.NoRecords }
+
+func (atSeven) Applied() uint64 { return 7 }
+
+func newDriver(o node.Cluster) *Driver {
+	return New(Config{Node: &node.Node{Self: model.Member{ID: "n1", Name: "n1"}, Records: atSeven{}, Cluster: o, Loop: nodetest.NoLoop{}, Log: slog.New(slog.DiscardHandler)},
+		Daemon: members{cluster: o}, Now: time.Now})
 }
 
 // A member must catch up before it counts as healthy, since a pending entry could crash it.

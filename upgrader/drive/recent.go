@@ -18,13 +18,10 @@ type answer struct {
 
 // spared returns the members that the next survey need not ask.
 func (d *Driver) spared(p ledger.Picture) (ids []string) {
-	if d.InContact == nil {
-		return nil
-	}
 	for _, id := range rollout.Bystanders(p.Upgrade, d.See(p)) {
 		last := d.recent[id]
 		same := last.run == p.Upgrade.RunID() && last.boot == p.Members[id].Boot
-		if same && d.Now().Sub(last.at) < answerLifetime && d.InContact(id) {
+		if same && d.Now().Sub(last.at) < answerLifetime && d.Cluster.InContact(id) {
 			ids = append(ids, id)
 		}
 	}

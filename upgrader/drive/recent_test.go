@@ -24,6 +24,14 @@ type surveyed struct {
 	asked []string // in the last comparison
 }
 
+// contacts says whose heartbeats arrive.
+type contacts struct {
+	fakePeers
+	heard func(id string) bool
+}
+
+func (c contacts) InContact(id string) bool { return c.heard(id) }
+
 func newSurveyed(t *testing.T) *surveyed {
 	s := &surveyed{peers: fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}}, now: time.Now()}
 	s.p = ledger.Picture{Upgrade: sample.Rollout(), Members: sample.Members()}
@@ -35,7 +43,7 @@ func newSurveyed(t *testing.T) *surveyed {
 	}
 	s.Driver = newDriver(s.peers)
 	s.Now = func() time.Time { return s.now }
-	s.InContact = func(string) bool { return true }
+	s.Cluster = contacts{s.peers, func(string) bool { return true }}
 	s.Apart = func(_ context.Context, p ledger.Picture) ([]string, error) {
 		s.asked = slices.Sorted(maps.Keys(p.Members))
 		return nil, nil
@@ -64,7 +72,7 @@ func TestSurvey_SparesBystanders(t *testing.T) {
 
 func TestSurvey_FindsFailedBystander(t *testing.T) {
 	for name, change := range map[string]func(*surveyed){
-		"no heartbeats":  func(s *surveyed) { s.InContact = func(id string) bool { return id != "o9" } },
+		"no heartbeats":  func(s *surveyed) { s.Cluster = contacts{s.peers, func(id string) bool { return id != "o9" }} },
 		"an old answer":  func(s *surveyed) { s.now = s.now.Add(answerLifetime) },
 		"it restarted":   func(s *surveyed) { s.p.Members["o9"] = model.Member{ID: "o9", Name: "o9", Boot: "second"} },
 		"another run":    func(s *surveyed) { s.p.Upgrade.Runs++ },
@@ -82,7 +90,7 @@ func TestSurvey_FindsFailedBystander(t *testing.T) {
 			if err := s.survey(t.Context(), s.p, ""); err == nil || !strings.HasPrefix(err.Error(), "o9 does not answer") {
 				t.Errorf("%s, survey %d: %v", name, try, err)
 			}
-			s.InContact = func(string) bool { return true } // heartbeats do not bring the earlier answer back
+			s.Cluster = contacts{s.peers, func(string) bool { return true }} // heartbeats do not bring the earlier answer back
 		}
 	}
 }

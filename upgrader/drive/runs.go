@@ -60,7 +60,7 @@ func (d *Driver) dispatch(ctx context.Context, p ledger.Picture) (acted bool, er
 	}
 	switch a := rollout.Dispatch(p.Upgrade, d.See(p)); {
 	case a.Op != "":
-		return true, d.propose(ctx, a.Op, a.Body)
+		return true, d.Propose(ctx, a.Op, a.Body)
 	case a.Do == rollout.Ping:
 		var found Survey
 		found, err = d.Services.Survey(ctx, p)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -28,7 +30,7 @@ func TestQueue_FollowsProgress(t *testing.T) {
 		"all are down":  {0, 1, 1000, 7 * 15},
 	} {
 		now := time.Now()
-		d := New(Config{Self: model.Member{ID: "30"}, Daemon: willingSubject{}, Busy: func(time.Duration) {}})
+		d := New(Config{Node: &node.Node{Self: model.Member{ID: "30"}, Loop: nodetest.NoLoop{}}, Daemon: willingSubject{}})
 		d.Now = func() time.Time { return now }
 		for phase, effect := range map[model.Phase]rollout.Effect{model.PhaseChecking: rollout.Check, model.PhaseVerifying: rollout.Verify} {
 			up := &model.Upgrade{Runs: 1, Phase: phase}

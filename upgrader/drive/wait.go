@@ -17,7 +17,7 @@ func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture) (bool, err
 		return false, nil
 	}
 	if part := rollout.IdledPart(&d.stall, p.Upgrade, p.Job, d.Now()); part != nil {
-		return true, ledger.IgnoreConflict(d.propose(ctx, fsm.OpUpgradeElapsed, *part))
+		return true, ledger.IgnoreConflict(d.Propose(ctx, fsm.OpUpgradeElapsed, *part))
 	}
 	if !rollout.UnderWay(p.Upgrade) || d.stall.Key != "" && p.Upgrade.Turn == nil {
 		return false, nil
@@ -34,9 +34,9 @@ func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture) (bool, err
 // elapsed records a wait's elapsed time, and preserves the recorded reason for the wait.
 func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, passed time.Duration) error {
 	if w := p.Upgrade.Wait; w.For == key && w.Why != "" {
-		return d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why, Unanswered: w.Unanswered}})
+		return d.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why, Unanswered: w.Unanswered}})
 	}
-	return d.propose(ctx, fsm.OpUpgradeElapsed, fsm.UpgradeElapsed{ID: p.Upgrade.ID, For: key, Passed: passed})
+	return d.Propose(ctx, fsm.OpUpgradeElapsed, fsm.UpgradeElapsed{ID: p.Upgrade.ID, For: key, Passed: passed})
 }
 
 // explain records cause as the reason for the wait, so that every member can report it.
@@ -56,5 +56,5 @@ func (d *Driver) record(ctx context.Context, p ledger.Picture, next model.Wait) 
 		return false, nil
 	}
 	next.Passed = d.clock.Passed(p.Upgrade.Wait, next.For, d.Now())
-	return true, ledger.IgnoreConflict(d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: next}))
+	return true, ledger.IgnoreConflict(d.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: next}))
 }

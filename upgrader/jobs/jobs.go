@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"runtime/debug"
 	"strings"
@@ -17,8 +16,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 const (
@@ -27,17 +26,6 @@ const (
 	actLimit   = 10 * time.Second       // for one proposal
 )
 
-// Cluster is the Runner's interface to the cluster.
-type Cluster interface {
-	// Propose commits a command and returns once it is applied locally. A repeated command gets the same
-	// answer and is not applied twice.
-	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// ReadIndex waits until the local store has every commit from before the call.
-	ReadIndex(ctx context.Context) error
-	Leading() bool
-	Leadership() <-chan struct{}
-}
-
 // Action performs a job, starting from its checkpoint. It may be called again for the same job, here or on
 // another member, and must return soon after ctx is done. An error whose method Final returns true fails the
 // job without further attempts.
@@ -45,9 +33,7 @@ type Action func(ctx context.Context, a *Attempt) error
 
 // Config holds a Runner's dependencies.
 type Config struct {
-	Store   *store.Store
-	Cluster Cluster
-	Self    model.Member
+	*node.Node
 	Actions map[string]Action
 	// Migrate is the Action that runs migration jobs. Carried returns the command that creates the job for a
 	// named migration; known is false if no package on record has it.
@@ -55,7 +41,6 @@ type Config struct {
 	Carried func(action string) (c fsm.JobMigrate, known bool, err error)
 	// Backoff returns the retry delay after a number of failures. It defaults to the function Backoff.
 	Backoff func(failures int) time.Duration
-	Log     *slog.Logger
 }
 
 // Backoff returns 2 s after the first failure and 10 s after later ones.
@@ -337,4 +322,9 @@ func (r *Runner) propose(ctx context.Context, op fsm.Op, body any) error {
 		return fmt.Errorf("propose %s: %w", op, err)
 	}
 	return a.Err()
+}
+
+// Active reports whether a job is running or about to run. j may be nil.
+func Active(j *model.Job) bool {
+	return j != nil && (j.State == model.JobRunning || j.State == model.JobWaiting)
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // ledger is one store that all members of a test share. The test chooses the leader.
@@ -72,6 +74,7 @@ func (l *ledger) lead(member string) {
 
 // member is one member's Cluster.
 type member struct {
+	nodetest.NoCluster
 	*ledger
 	name string
 }
@@ -106,8 +109,9 @@ func (l *ledger) runner(name string, actions map[string]Action) *Runner {
 func noMigrations(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }
 
 func (l *ledger) runnerOf(c Config, name string) *Runner {
-	c.Store, c.Cluster, c.Self = l.store, member{l, name}, model.Member{ID: name, Name: name, Boot: name + "-boot"}
-	c.Backoff, c.Log = func(int) time.Duration { return time.Millisecond }, slog.New(slog.DiscardHandler)
+	c.Node = &node.Node{Store: l.store, Cluster: member{ledger: l, name: name}, Log: slog.New(slog.DiscardHandler),
+		Self: model.Member{ID: name, Name: name, Boot: name + "-boot"}}
+	c.Backoff = func(int) time.Duration { return time.Millisecond }
 	r := New(c)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -332,7 +336,7 @@ func TestCancel_StopsJob(t *testing.T) {
 
 func TestTrigger_UnknownAction(t *testing.T) {
 	l := newLedger(t)
-	r := New(Config{Store: l.store, Cluster: member{l, "n1"}, Actions: map[string]Action{"b": nil, "a": nil}, Carried: noMigrations})
+	r := New(Config{Node: &node.Node{Store: l.store, Cluster: member{ledger: l, name: "n1"}, Records: l.store}, Actions: map[string]Action{"b": nil, "a": nil}, Carried: noMigrations})
 	_, _, err := r.Trigger(context.Background(), "c", "admin", "")
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), `unknown action "c"; valid actions are a, b`) {
 		t.Errorf("%v", err)

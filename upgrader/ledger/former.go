@@ -41,13 +41,13 @@ func (p Picture) Shown() map[string]model.Member {
 	return p.Former
 }
 
-// WithFormer returns p with the removed members of its runs and of past in Former.
-func (l Ledger) WithFormer(p Picture, past ...model.Upgrade) (Picture, error) {
+// ReadFormer returns p with the removed members of its runs and of past in Former.
+func ReadFormer(r Records, p Picture, past ...model.Upgrade) (Picture, error) {
 	runs := slices.Clone(past)
 	for _, up := range p.Runs() {
 		runs = append(runs, *up)
 	}
-	err := l.Records.View(func(v *fsm.View) (err error) {
+	err := r.View(func(v *fsm.View) (err error) {
 		p.Former, err = WithFormer(v, p.Members, runs...)
 		return err
 	})

@@ -39,7 +39,7 @@ func Asked(ctx context.Context, l Log, question json.RawMessage) (*model.Upgrade
 	if err := l.WaitApplied(ctx, q.Index); err != nil {
 		return nil, model.Problemf(model.Unavailable, "%v", err)
 	}
-	p, err := Ledger{Records: l}.Look()
+	p, err := Look(l)
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func (r *Runner) runReadOnly(ctx context.Context, up *model.Upgrade, m model.Mig
 // Complete automatically completes an upgrade that migrated data, if the final check passes. Otherwise it
 // schedules the migrations to run again.
 func (r *Runner) Complete(ctx context.Context, p ledger.Picture) error {
-	left, err := r.finalCheck(ctx, p.Upgrade, func() { r.Busy(Limit) })
+	left, err := r.finalCheck(ctx, p.Upgrade, func() { r.Loop.Busy(Limit) })
 	if err != nil {
 		return fmt.Errorf("check the migrated data: %w", err)
 	}
@@ -125,7 +125,7 @@ func (r *Runner) remigrate(ctx context.Context, up *model.Upgrade, left map[stri
 
 // record proposes a command. It ignores a conflict, which only means that the upgrade has moved on.
 func (r *Runner) record(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.IgnoreConflict(r.ledger.Propose(ctx, op, body))
+	return ledger.IgnoreConflict(r.Propose(ctx, op, body))
 }
 
 // finalCheckText describes the final check's failures and the next step. times is the number of failed checks so

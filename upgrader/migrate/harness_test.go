@@ -20,15 +20,17 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // testMember is a single-member cluster.
 type testMember struct {
-	t       *testing.T
-	store   *store.Store
-	index   uint64
-	archive []byte // of the recorded upgrade
-	busy    time.Duration
+	nodetest.NoCluster
+	t     *testing.T
+	store *store.Store
+	index uint64
+	busy  time.Duration
 }
 
 func (p *testMember) ReadIndex(context.Context) error { return nil }
@@ -56,7 +58,7 @@ func (p *testMember) do(err error) {
 
 func (p *testMember) look() ledger.Picture {
 	p.t.Helper()
-	seen, err := ledger.Ledger{Records: p.store}.Look()
+	seen, err := ledger.Look(p.store)
 	p.do(err)
 	return seen
 }
@@ -66,6 +68,11 @@ const upgradeID = "data"
 
 // newTestMember returns a member with a staged upgrade that has these migrations.
 func newTestMember(t *testing.T, migrations ...model.Migration) *testMember {
+	t.Helper()
+	return newMemberWith(t, []byte("no package"), migrations...)
+}
+
+func newMemberWith(t *testing.T, archive []byte, migrations ...model.Migration) *testMember {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -77,7 +84,9 @@ func newTestMember(t *testing.T, migrations ...model.Migration) *testMember {
 		}
 	})
 	p := &testMember{t: t, store: s}
-	a := model.Archive{Digest: "cd", Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}, Migrations: migrations}
+	kept := nodetest.Keep(t, s, archive)
+	a := model.Archive{Digest: kept.Digest, Size: kept.Size,
+		Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}, Migrations: migrations}
 	p.done(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	p.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: upgradeID, Archive: a}})
 	p.done(fsm.OpStageCommit, fsm.StageCommit{ID: upgradeID, Upgrade: model.Upgrade{ID: upgradeID, Archive: a, From: "1.0.0", Phase: model.PhaseStaged}})
@@ -105,12 +114,15 @@ func finished(t *testing.T, scripts map[string]string) (*testMember, *Runner) {
 		all = append(all, model.Migration{Name: name, Phase: model.Migrate, Images: map[string]string{platform(): "sha256:" + hex.EncodeToString(sum[:])}})
 		extra += "  - {name: " + name + ", phase: migrate}\n"
 	}
-	p := newTestMember(t, all...)
-	p.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(release.StampText("theseusd", "1.1.0")), 0o755))
+	if err := os.WriteFile(filepath.Join(dir, "theseusd"), []byte(release.StampText("theseusd", "1.1.0")), 0o755); err != nil {
+		t.Fatal(err)
+	}
 	var archive bytes.Buffer
 	bins := map[string]string{platform(): dir}
-	p.do(staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: bins, Extra: []byte(extra), Migrations: bins}))
-	p.archive = archive.Bytes()
+	if err := staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: bins, Extra: []byte(extra), Migrations: bins}); err != nil {
+		t.Fatal(err)
+	}
+	p := newMemberWith(t, archive.Bytes(), all...)
 
 	self := model.Member{ID: "n1", Name: "n1", Version: "1.1.0", Image: "sha256:new", Platform: platform()}
 	p.done(fsm.OpMemberReport, fsm.MemberReport{Member: self})
@@ -122,9 +134,6 @@ func finished(t *testing.T, scripts map[string]string) (*testMember, *Runner) {
 		p.done(fsm.OpJobTake, fsm.JobTake{ID: id, Runner: "n1", Boot: "b"})
 		p.done(fsm.OpJobEnd, fsm.JobEnd{ID: id, Epoch: 1, To: model.JobDone})
 	}
-	return p, New(Config{Self: self, Records: p.store, Cluster: p, DataDir: t.TempDir(), Log: slog.New(slog.DiscardHandler),
-		Busy: func(d time.Duration) { p.busy += d },
-		Package: func(ctx context.Context, a model.Archive) (*staging.Package, error) {
-			return staging.OpenContext(ctx, bytes.NewReader(p.archive), int64(len(p.archive)), archivefile.DefaultLimits())
-		}})
+	return p, &Runner{Node: &node.Node{Self: self, Records: p.store, Cluster: p, DataDir: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+		Loop: nodetest.BusyLoop(func(d time.Duration) { p.busy += d }), Store: p.store, Limits: archivefile.DefaultLimits()}}
 }

@@ -52,7 +52,7 @@ func (r *Runner) files(dir string) *child.Files {
 // unpack extracts a migration's program into a new directory, and verifies it against the attested digest.
 func (r *Runner) unpack(ctx context.Context, a model.Archive, m model.Migration) (dir, path string, err error) {
 	want := m.Images[r.Self.Platform]
-	pkg, err := r.Package(ctx, a)
+	pkg, err := r.OpenPackage(ctx, a)
 	if err != nil {
 		return "", "", err
 	}

@@ -6,17 +6,18 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // throttle delays a migration at its checkpoints, according to its job record.
 type throttle struct {
-	records Records
+	records node.Records
 	job     string
 	since   time.Time // when the migration last resumed
 	done    int64     // its progress at that time
 }
 
-func newThrottle(records Records, j model.Job) *throttle {
+func newThrottle(records node.Records, j model.Job) *throttle {
 	return &throttle{records: records, job: j.ID, since: time.Now(), done: j.Done}
 }
 

@@ -5,33 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
-
-// Records is this member's copy of the cluster's records.
-type Records interface {
-	ledger.Records
-	// Changed is closed when the records change.
-	Changed() <-chan struct{}
-}
-
-// Cluster is the cluster access that a Runner needs.
-type Cluster interface {
-	ledger.Proposer
-	// ReadIndex waits until the local records have every write committed before the call.
-	ReadIndex(ctx context.Context) error
-}
 
 // Access describes how migrations reach this member's API.
 type Access struct {
@@ -40,32 +24,14 @@ type Access struct {
 	Hidden   []string // paths of API secrets outside the data directory
 }
 
-// Config holds a Runner's dependencies.
-type Config struct {
-	Self    model.Member
-	Records Records
-	Cluster Cluster
-	DataDir string
-	Access
-	// Package opens this member's copy of a package.
-	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// OnHosts runs the job of a service's migration, whose attempts are processes on the service's hosts.
-	OnHosts func(context.Context, model.Job) error
-	// Busy is called by Complete to tell the loop's watchdog how long the next step may take.
-	Busy func(time.Duration)
-	Log  *slog.Logger
-}
-
 // Runner runs migrations on its member.
 type Runner struct {
-	Config
-	ledger ledger.Ledger
-	passes passes
-}
+	*node.Node
+	Access
+	// OnHosts runs the job of a service's migration, whose attempts are processes on the service's hosts.
+	OnHosts func(context.Context, model.Job) error
 
-// New returns a Runner.
-func New(c Config) *Runner {
-	return &Runner{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
+	passes passes
 }
 
 // Migrate runs a migration job, resuming at its checkpoint.
@@ -74,7 +40,7 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	if j.OfService() != nil {
 		return r.OnHosts(ctx, j)
 	}
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return err
 	}
@@ -148,7 +114,7 @@ func (r *Runner) cancelOnStall(ctx context.Context, job model.Job) (_ context.Co
 // Carried returns the command that runs the named migration of the current upgrade at an operator's request.
 // known is false if there is no such migration.
 func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) {
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return c, false, err
 	}

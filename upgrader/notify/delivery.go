@@ -70,7 +70,7 @@ func (s *Sender) next(box fsm.OutboxRecord, to string) (next *model.Notice, of m
 // attempt sends a message and records the result, even if the leader has changed meanwhile.
 func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a fsm.SendAttempt, l *receiverState) {
 	defer func() { s.ended <- r.Name }()
-	if err := s.ledger().Propose(ctx, fsm.OpNoticeClaim, a); err != nil {
+	if err := s.Propose(ctx, fsm.OpNoticeClaim, a); err != nil {
 		l.until = time.Now().Add(errorDelay)
 		return // another member claimed it, or there is no leader
 	}
@@ -85,7 +85,7 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 		l.failures, l.until = 0, time.Time{}
 	}
 	for range 3 { // retry across a leadership change
-		if err = ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpNoticeEnd, end)); err == nil {
+		if err = ledger.IgnoreConflict(s.Propose(ctx, fsm.OpNoticeEnd, end)); err == nil {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 func patchOn(env string, phase model.Phase) *model.Upgrade {
@@ -30,7 +31,7 @@ func TestDueNotices_EveryRun(t *testing.T) {
 }
 
 func TestHeldUp_MustLast(t *testing.T) {
-	s, began := New(Config{}), time.Now()
+	s, began := New(&node.Node{}, nil, nil), time.Now()
 	p := ledger.Picture{Upgrade: patchOn("a", model.PhaseRolling)}
 	for _, step := range []struct {
 		minute time.Duration

@@ -37,7 +37,7 @@ func (s *Sender) withAnswer(n model.Notice) (model.Notice, error) {
 		n.About.NeedsOperator = announcesFault(n, nil)
 		return n, nil
 	}
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return n, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/testrecords"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
@@ -76,7 +77,7 @@ func TestNeedsOperator_AsOnTheScreen(t *testing.T) {
 	r.Do(fsm.OpHostsStart, fsm.HostsStart{Upgrade: model.Upgrade{ID: "u", Phase: model.PhaseStaged,
 		Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Members: []model.Progress{{ID: "n1"}}}})
 	for run, want := range map[string]bool{"u": true, "other": false} {
-		s := New(Config{Records: r, Hosts: calling{{Run: run, Command: "theseus host give-up n1"}}})
+		s := New(&node.Node{Records: r}, nil, calling{{Run: run, Command: "theseus host give-up n1"}})
 		wait := model.Notice{Type: model.NoticeWaiting, Text: view.NeedsYouLine(!want),
 			About: model.NoticeData{Upgrade: "u", Choices: []string{"wait"}}}
 		n, err := s.withAnswer(wait)

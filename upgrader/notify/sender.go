@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -12,27 +11,9 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/report"
 )
-
-// Records is this member's copy of the cluster's records.
-type Records interface {
-	ledger.Records
-	// Changed is closed at the next change of the records.
-	Changed() <-chan struct{}
-}
-
-// Cluster is the cluster access that a Sender needs.
-type Cluster interface {
-	ledger.Proposer
-	peer.Caller
-	// ReadIndex waits until the local store has every write committed before the call.
-	ReadIndex(ctx context.Context) error
-	Leading() bool
-	// Leadership is closed at the next change of Leading.
-	Leadership() <-chan struct{}
-}
 
 // Courier sends one message to one receiver.
 type Courier interface {
@@ -42,19 +23,6 @@ type Courier interface {
 // Hosts knows why patching needs a person.
 type Hosts interface {
 	Patching(now time.Time) (model.Patching, error)
-}
-
-// Config holds a Sender's dependencies.
-type Config struct {
-	Self    model.Member
-	Records Records
-	Cluster Cluster
-	Poster  Courier
-	Hosts   Hosts // optional
-	// Patience is how long to wait for the result of an attempt that a leader has claimed, before retrying. 0
-	// means the longest time that an attempt can take.
-	Patience time.Duration
-	Log      *slog.Logger
 }
 
 const (
@@ -71,7 +39,13 @@ const (
 
 // Sender sends messages while this member is the leader.
 type Sender struct {
-	Config
+	*node.Node
+	Poster Courier
+	Hosts  Hosts // optional
+	// Patience is how long to wait for the result of an attempt that a leader has claimed, before retrying. 0
+	// means the longest time that an attempt can take.
+	Patience time.Duration
+
 	past      []*model.Upgrade          // the entries of the history whose messages may not be on record yet
 	pastKey   string                    // the newest key in the history
 	held      map[string]time.Time      // since when each message of heldUp has been due without a break
@@ -89,14 +63,10 @@ type receiverState struct {
 }
 
 // New returns a Sender. Call Run to start it.
-func New(c Config) *Sender {
-	s := &Sender{Config: c, ended: make(chan string, fsm.ReceiversMost)}
+func New(n *node.Node, poster Courier, hosts Hosts) *Sender {
+	s := &Sender{Node: n, Poster: poster, Hosts: hosts, ended: make(chan string, fsm.ReceiversMost)}
 	s.reset()
 	return s
-}
-
-func (s *Sender) ledger() ledger.Ledger {
-	return ledger.Ledger{Records: s.Records, Proposer: s.Cluster}
 }
 
 // reset clears the cached state while this member is not the leader, because another leader may change the
@@ -193,7 +163,7 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duratio
 		if err != nil {
 			return 0, err
 		}
-		err = s.ledger().Propose(ctx, fsm.OpNoticePut, fsm.NoticePut{Notice: n})
+		err = s.Propose(ctx, fsm.OpNoticePut, fsm.NoticePut{Notice: n})
 		if err != nil && !errors.Is(err, fsm.ErrExists) {
 			return 0, err
 		}

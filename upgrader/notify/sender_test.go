@@ -16,6 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // records is one store shared by all members of a test cluster.
@@ -34,6 +36,7 @@ func (r *records) propose(c fsm.Command) (fsm.Answer, error) {
 
 // testMember is one member's view of the test cluster.
 type testMember struct {
+	nodetest.NoCluster
 	*records
 	mu     sync.Mutex // guards the fields below
 	leads  bool
@@ -168,7 +171,8 @@ func newRecords(t *testing.T) *records {
 // member runs a Sender until end is called or the test ends.
 func (r *records) member(t *testing.T, name string, claimTimeout time.Duration) (p *testMember, end func()) {
 	p = &testMember{records: r, change: make(chan struct{}), polled: make(chan struct{})}
-	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: NewPoster(), Patience: claimTimeout, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	s := New(&node.Node{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Log: slog.New(slog.NewTextHandler(io.Discard, nil))}, NewPoster(), nil)
+	s.Patience = claimTimeout
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = s.Run(ctx) }()
@@ -188,7 +192,7 @@ func (r *records) until(t *testing.T, is func(model.ReceiverStatus) bool) {
 	t.Helper()
 	for limit := time.After(5 * time.Minute); ; {
 		changed := r.Changed()
-		all, err := (&Sender{Config: Config{Records: r}}).Receivers()
+		all, err := (&Sender{Node: &node.Node{Records: r}}).Receivers()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -30,7 +30,7 @@ func (s *Sender) Test(ctx context.Context, name string) ([]model.NotifyTest, err
 	if _, err := s.receiver(name); err != nil {
 		return nil, err
 	}
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (s *Sender) AnswerTest(ctx context.Context, raw json.RawMessage) (any, erro
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package notify
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"reflect"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -24,23 +24,13 @@ import (
 // time up is subtracted from the time down. Removing the member, releasing the service or removing the
 // schedule ends a trouble at once. A trouble that several hosts share ends when the last has recovered.
 
-// TroubleCluster is the TroubleWatcher's interface to the cluster.
-type TroubleCluster interface {
-	ledger.Proposer
-	Leading() bool
-	// Peers asks every member whether it works, within a few seconds.
-	Peers(ctx context.Context) ([]model.Peer, error)
-}
-
 // TroubleWatcher looks for troubles while its member leads.
 type TroubleWatcher struct {
-	Records  ledger.Records
-	Cluster  TroubleCluster
+	*node.Node
 	Patching func(now time.Time) (model.Patching, error)
 	// Grace is how long a fault must last before it is announced, and how long it must be absent
 	// before it is over.
 	Grace time.Duration
-	Log   *slog.Logger
 
 	tracker *tracker  // nil while this member does not lead
 	last    time.Time // the time of the previous survey
@@ -104,7 +94,7 @@ func (w *TroubleWatcher) pass(ctx context.Context, now time.Time) error {
 	if reflect.DeepEqual(open, troubles.Open) {
 		return nil
 	}
-	err = ledger.Ledger{Proposer: w.Cluster}.Propose(ctx, fsm.OpTroublesPut, fsm.TroublesPut{After: troubles.Revision, Open: open, Notices: notices})
+	err = w.Propose(ctx, fsm.OpTroublesPut, fsm.TroublesPut{After: troubles.Revision, Open: open, Notices: notices})
 	if err != nil {
 		return ledger.IgnoreConflict(err)
 	}

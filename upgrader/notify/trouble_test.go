@@ -16,12 +16,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/testrecords"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 const grace = 2 * time.Minute
 
 // fixture is a leader with a simulated clock. Its members are named n0, n1, and so on.
 type fixture struct {
+	nodetest.NoCluster
 	*testrecords.Records
 	t       *testing.T
 	watcher *TroubleWatcher
@@ -41,7 +44,7 @@ func newFixture(t *testing.T, level, size int) *fixture {
 }
 
 func (f *fixture) newLeader() {
-	f.watcher = &TroubleWatcher{Records: f, Cluster: f, Grace: grace, Log: slog.New(slog.DiscardHandler)}
+	f.watcher = &TroubleWatcher{Node: &node.Node{Records: f, Cluster: f, Log: slog.New(slog.DiscardHandler)}, Grace: grace}
 	f.watcher.Patching = func(time.Time) (model.Patching, error) { return model.Patching{Calls: f.calls}, nil }
 }
 

@@ -18,7 +18,7 @@ const queryLimit = 4 << 10
 
 // AlertSources returns the sources of alerts with their last answers, sorted by name.
 func (s *Service) AlertSources() ([]model.AlertSourceStatus, error) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	all := []model.AlertSourceStatus{}
 	for _, source := range p.Holds.Sources {
 		server, err := s.alertServer(source.Name)
@@ -48,7 +48,7 @@ func (s *Service) SetAlertSource(ctx context.Context, q model.AlertSourceRequest
 	c, changes, err := s.planAlertSource(ctx, p, q)
 	if err == nil && changes {
 		c.Source.By = by
-		err = s.ledger().Propose(ctx, fsm.OpAlertsPut, c)
+		err = s.Propose(ctx, fsm.OpAlertsPut, c)
 	}
 	if err != nil {
 		return none, err
@@ -128,7 +128,7 @@ func (s *Service) RemoveAlertSource(ctx context.Context, name string) error {
 	if _, err := s.lookAtSource(ctx, name); err != nil {
 		return err
 	}
-	return s.ledger().Propose(ctx, fsm.OpAlertsDelete, fsm.HoldRef{Name: name})
+	return s.Propose(ctx, fsm.OpAlertsDelete, fsm.HoldRef{Name: name})
 }
 
 // PathAlertTest asks a member to call AnswerAlertTest.
@@ -147,7 +147,7 @@ func (s *Service) TestAlertSource(ctx context.Context, name string) ([]model.Ale
 	var wg sync.WaitGroup
 	for i, m := range voters {
 		wg.Go(func() {
-			if err := s.Peers.Call(ctx, m.ID, PathAlertTest, name, &all[i]); err != nil {
+			if err := s.Cluster.Call(ctx, m.ID, PathAlertTest, name, &all[i]); err != nil {
 				all[i] = model.AlertTest{Firing: []model.Alert{}, Error: "the member does not answer: " + ledger.Brief(err)}
 			}
 			all[i].Member = m.Name

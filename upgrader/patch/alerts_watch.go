@@ -33,7 +33,7 @@ func (s *Service) WatchAlerts(ctx context.Context, boot string) error {
 		if err != nil || len(r.Sources) == 0 || time.Since(asked) < alertPause {
 			return err
 		}
-		p, err := s.ledger().Look()
+		p, err := s.Look()
 		if err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func (s *Service) recordAlerts(ctx context.Context, p ledger.Picture, boot strin
 			if reflect.DeepEqual(c.Seen, source.Seen) {
 				return nil
 			}
-			return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpAlertsSeen, c))
+			return ledger.IgnoreConflict(s.Propose(ctx, fsm.OpAlertsSeen, c))
 		})
 	}
 	return g.Wait()

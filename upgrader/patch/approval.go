@@ -80,7 +80,7 @@ func (s *Service) Approve(ctx context.Context, run string, q model.ApprovalReque
 	if q.Now {
 		note += ", and waived the rest of their bake"
 	}
-	return list, s.ledger().Propose(ctx, fsm.OpRunApprove, fsm.RunApprove{Approval: approval, Note: note})
+	return list, s.Propose(ctx, fsm.OpRunApprove, fsm.RunApprove{Approval: approval, Note: note})
 }
 
 func checkApproval(up *model.Upgrade, list model.ApprovalList, q model.ApprovalRequest) error {

@@ -19,7 +19,7 @@ import (
 
 // Blackouts returns the blackouts in the order of their beginnings.
 func (s *Service) Blackouts(now time.Time) ([]model.BlackoutStatus, error) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	all := []model.BlackoutStatus{}
 	for _, b := range p.Holds.Blackouts {
 		all = append(all, blackoutStatus(p, b, now))
@@ -75,7 +75,7 @@ func (s *Service) SetBlackout(ctx context.Context, b model.Blackout, by string) 
 	}
 	stored := lease.Blackout{Blackout: b, By: by}
 	if changes {
-		err = s.ledger().Propose(ctx, fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: stored})
+		err = s.Propose(ctx, fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: stored})
 	} else {
 		stored = *p.Holds.Blackout(b.Name)
 	}
@@ -150,5 +150,5 @@ func (s *Service) RemoveBlackout(ctx context.Context, name string) error {
 	if p.Holds.Blackout(name) == nil {
 		return model.Problemf(model.NotFound, "there is no blackout %.70q: see `theseus blackout list`", name).About("blackouts", name)
 	}
-	return s.ledger().Propose(ctx, fsm.OpBlackoutDelete, fsm.HoldRef{Name: name})
+	return s.Propose(ctx, fsm.OpBlackoutDelete, fsm.HoldRef{Name: name})
 }

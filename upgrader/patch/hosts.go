@@ -1,5 +1,5 @@
 // Package patch handles operators' requests about hosts: the list, patches and reboots, maintenance, schedules,
-// blackouts, alerts and approvals. The packages below it do the work on each host.
+// blackouts, alerts and approvals. Package turn does the work on each host.
 //
 // A schedule decides from present facts: the hosts' findings, the withheld and the proven versions, and the runs of
 // this window. Its catch-ups and searches are ordinary patches that withhold all other updates. The status, the
@@ -11,8 +11,8 @@
 //	a schedule                 schedule_state.go, schedule_runs.go, schedule_search.go
 //	waits and calls            wait.go, wait_table.go
 //	objections to a turn       upgrader/rollout/host.go
-//	a turn, a bake             patching/turn.go, admit.go, bake.go, cut_off.go, trial.go
-//	undo                       patching/undo_rounds.go, host/undo
+//	a turn, a bake             turn/turn.go, turn/admit.go, turn/bake.go, turn/cut_off.go, turn/trial.go
+//	undo                       turn/undo_rounds.go, host/undo
 //	suspects                   store/fsm/blame.go
 //	several open patches       host/patch/runs.go, host/pkgmgr/overtaken.go
 //	the late stop              host/patch/late_stop.go, host/installer/shield.go
@@ -21,7 +21,6 @@ package patch
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -30,17 +29,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/patch/turn"
-	"github.com/theseusd/theseus/upgrader/peer"
 )
-
-// Cluster is the Service's interface to the cluster.
-type Cluster interface {
-	ledger.Proposer
-	ReadIndex(ctx context.Context) error
-	Leading() bool
-	Voters() []string
-}
 
 // Agents asks the members about their hosts.
 type Agents interface {
@@ -56,12 +47,9 @@ type Agents interface {
 
 // Service is safe for concurrent use.
 type Service struct {
-	Records ledger.Records
-	Cluster Cluster
-	Checker control.DraftChecker
+	*node.Node
+	Checker control.Obstacles
 	Agents  Agents
-	// Restarting returns a finding while a rolling restart of the members runs.
-	Restarting func() ([]model.Finding, error)
 	// Prometheus is Firing.
 	Prometheus func(ctx context.Context, s model.AlertServer, query string) ([]string, error)
 	// PrometheusUptime is SourceUptime.
@@ -70,8 +58,6 @@ type Service struct {
 	PrometheusReach func(ctx context.Context, s model.AlertServer, query string) QueryReach
 	// PrometheusBacking is SurveyBacking.
 	PrometheusBacking func(ctx context.Context, s model.AlertServer, query string) (Backing, error)
-	Peers             peer.Caller
-	Log               *slog.Logger
 
 	proofs   proofCache
 	silences silences
@@ -79,14 +65,10 @@ type Service struct {
 	reaches  reaches
 }
 
-func (s *Service) ledger() ledger.Ledger {
-	return ledger.Ledger{Records: s.Records, Proposer: s.Cluster}
-}
-
 // look reads the records. It fails if the cluster's protocol level is too low for patches, reboots and
 // maintenance.
 func (s *Service) look() (ledger.Picture, error) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err == nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
 		err = model.Problemf(model.Refused, "the cluster is at protocol level %d, which has no patches, reboots or maintenance: complete an upgrade of every member to this release", p.Cluster.Level)
 	}

@@ -13,24 +13,27 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/rig"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/patch/turn"
 )
 
 // cluster has real records with the members n1 to n3, whose IDs are 1 to 3. Its hosts do nothing.
 type cluster struct {
+	nodetest.NoCluster
+	nodetest.NoRecords
 	*Service
-	t          *testing.T
-	records    *fsm.Rehearsal
-	found      []model.Finding // by the hosts' checks
-	restarting []model.Finding
-	tests      map[string]turn.Tests
-	meanwhile  func() // runs once, during the next checks
+	t         *testing.T
+	records   *fsm.Rehearsal
+	found     []model.Finding // by the hosts' checks
+	tests     map[string]turn.Tests
+	meanwhile func() // runs once, during the next checks
 }
 
 func inCluster(t *testing.T, level int, test func(*cluster)) {
 	rig.Rehearse(t, func(records *fsm.Rehearsal) {
 		c := &cluster{t: t, records: records}
-		c.Service = &Service{Records: c, Cluster: c, Checker: c, Agents: c, Restarting: func() ([]model.Finding, error) { return c.restarting, nil }}
+		c.Service = &Service{Node: &node.Node{Records: c, Cluster: c}, Checker: c, Agents: c}
 		c.PrometheusReach = func(context.Context, model.AlertServer, string) (none QueryReach) { return none }
 		c.PrometheusBacking = func(context.Context, model.AlertServer, string) (none Backing, _ error) { return none, nil }
 		c.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
@@ -106,7 +109,7 @@ func (c *cluster) refused(err error, kind model.Kind, part string) {
 
 func (c *cluster) picture() ledger.Picture {
 	c.t.Helper()
-	p, err := c.ledger().Look()
+	p, err := c.Look()
 	c.ok(err)
 	return p
 }
@@ -278,8 +281,8 @@ func TestWithdraw_OnlyOwnRequest(t *testing.T) {
 
 func TestEnter_DuringOtherWork(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		c.restarting = []model.Finding{{Name: "restart", Severity: model.Hard, What: "the members are being restarted"}}
-		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "being restarted")
+		c.must(fsm.OpJobMake, fsm.JobMake{ID: "restart", Action: model.RestartAction})
+		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "a rolling restart of the members is in progress")
 		c.ok(c.tryStart(t.Context(), hostsPatch, nil, "eve"))
 		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "the patch of the hosts is in progress")
 	})

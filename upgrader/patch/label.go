@@ -42,7 +42,7 @@ func (s *Service) Label(ctx context.Context, names []string, set model.Labels, r
 		}
 	}
 	note := "labelled " + rollout.Names(ids, p.Members) + ": " + strings.Join(changes, " ")
-	err = s.ledger().Propose(ctx, fsm.OpHostsLabel, fsm.HostsLabel{Members: ids, Set: set, Remove: remove, Note: note})
+	err = s.Propose(ctx, fsm.OpHostsLabel, fsm.HostsLabel{Members: ids, Set: set, Remove: remove, Note: note})
 	if errors.Is(err, fsm.ErrInvalid) {
 		return model.Problemf(model.Refused, "a host may have %d labels: remove some with `theseus host label HOST NAME-`", label.Limit)
 	}

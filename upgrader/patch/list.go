@@ -24,7 +24,7 @@ import (
 
 // CollectReports has the hosts record their latest changes, so that Patching is right at once after a patch or an enable.
 func (s *Service) CollectReports(ctx context.Context) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil || p.Cluster.Level < fsm.IdentityLevel { // Patching reports both
 		return
 	}
@@ -37,7 +37,7 @@ func (s *Service) CollectReports(ctx context.Context) {
 // ListOn asks the members about the hosts that a selector matches, and returns those by name. "" selects all.
 // quick is as in turn.Inventory.QuickStatuses.
 func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 		ask = s.Agents.QuickStatuses
 	}
 	statuses := ask(ctx, p.Without(others...).Members)
-	if p, err = s.ledger().Look(); err != nil { // read the records again, because the answers may have taken seconds
+	if p, err = s.Look(); err != nil { // read the records again, because the answers may have taken seconds
 		return nil, err
 	}
 	all := []model.Host{}

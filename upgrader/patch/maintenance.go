@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -84,7 +85,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	if err := s.admit(&c, whole); err != nil {
 		return err
 	}
-	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, c)
+	err = s.Propose(ctx, fsm.OpMaintenanceEnter, c)
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "a run or another maintenance has begun meanwhile: see `theseus host list`, and try again")
 	}
@@ -121,7 +122,7 @@ func (s *Service) admit(c *fsm.MaintenanceEnter, p ledger.Picture) error {
 	if hold := estate.Rule(lease.Lease{Maintenance: m}, c.Seen).Hold(m.Member, true); hold.Why != "" {
 		return model.Problemf(model.Conflict, "%s must wait: %s", estate.Members[m.Member].Name, hold.Why)
 	}
-	found, err := s.Restarting()
+	found, err := control.Restarting(s.Records)
 	return cmp.Or(err, preflight.Refuse(found))
 }
 
@@ -131,7 +132,7 @@ func (s *Service) Exit(ctx context.Context, name string) error {
 	if own := p.MaintenanceOf(m.ID); err != nil || own == nil || own.Step == model.MaintenanceExiting {
 		return err
 	}
-	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))
+	return ledger.IgnoreConflict(s.Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))
 }
 
 // Withdraw deletes the maintenance with this ID while it is still entering. Otherwise it changes nothing, and
@@ -144,7 +145,7 @@ func (s *Service) Withdraw(ctx context.Context, name, id string) error {
 	if err != nil {
 		return err
 	}
-	err = s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Withdraw: id, Note: "withdrew the request for the maintenance of " + m.Name})
+	err = s.Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Withdraw: id, Note: "withdrew the request for the maintenance of " + m.Name})
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "%s is not entering a maintenance with that ID: see `theseus host list`", m.Name)
 	}
@@ -167,7 +168,7 @@ func (s *Service) GiveUp(ctx context.Context, name, by string) error {
 	c := fsm.HostRef{Member: m.ID, By: by, Note: m.Name + ": given up by " + by}
 	i := slices.IndexFunc(p.ServiceData.Attempts, func(a model.Attempt) bool { return a.Member == m.ID })
 	c.Answers = i >= 0 && s.answers(ctx, m.ID)
-	err = s.ledger().Propose(ctx, fsm.OpHostGiveUp, c)
+	err = s.Propose(ctx, fsm.OpHostGiveUp, c)
 	if err != nil && c.Answers {
 		a := p.ServiceData.Attempts[i]
 		return model.Problemf(model.Conflict, "%s answers, so its migration %s may still run there: wait for its end, "+
@@ -183,6 +184,6 @@ func (s *Service) GiveUp(ctx context.Context, name, by string) error {
 func (s *Service) answers(ctx context.Context, member string) bool {
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
-	_, err := peer.Ask(ctx, s.Peers, member)
+	_, err := peer.Ask(ctx, s.Cluster, member)
 	return err == nil || peer.IsAnswer(err)
 }

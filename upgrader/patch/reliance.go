@@ -18,7 +18,7 @@ import (
 
 // ScheduleReliance describes the bake of a schedule. It returns "" for one without first hosts.
 func (s *Service) ScheduleReliance(ctx context.Context, schedule model.PatchSchedule) (string, error) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return "", err
 	}

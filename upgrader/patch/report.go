@@ -79,7 +79,7 @@ func (s *Service) askChangelogs(ctx context.Context, members map[string]model.Me
 }
 
 func (s *Service) lookAtEvidence() (ledger.Picture, error) {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err == nil && fsm.Gate(fsm.OpHostObserve, p.Cluster) != nil {
 		err = model.Problemf(model.Refused, "the cluster is at protocol level %d, which keeps no history of hosts: "+
 			"complete an upgrade of every member to this release", p.Cluster.Level)
@@ -223,7 +223,7 @@ func (s *Service) SetRetention(ctx context.Context, r model.Retention) error {
 	if _, err := s.lookAtEvidence(); err != nil {
 		return err
 	}
-	err := s.ledger().Propose(ctx, fsm.OpRetentionSet, r)
+	err := s.Propose(ctx, fsm.OpRetentionSet, r)
 	if errors.Is(err, fsm.ErrInvalid) {
 		return model.Problemf(model.Malformed, "the retention must be %d to %d days, and %d to %d MiB",
 			evidence.MinDays, evidence.MaxDays, evidence.MinMiB, evidence.MaxMiB)

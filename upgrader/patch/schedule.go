@@ -86,7 +86,7 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 		return model.Problemf(model.Refused, "there are %d schedules, which is the limit: remove one with `theseus host schedule off --name NAME`",
 			len(others))
 	}
-	if err := s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &schedule, By: by}); err != nil {
+	if err := s.Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &schedule, By: by}); err != nil {
 		return err
 	}
 	return s.followSchedule(ctx, schedule)
@@ -131,7 +131,7 @@ func (s *Service) RemoveSchedule(ctx context.Context, by string) error {
 	if _, err := s.look(); err != nil {
 		return err
 	}
-	if err := s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{By: by}); !errors.Is(err, fsm.ErrNotFound) {
+	if err := s.Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{By: by}); !errors.Is(err, fsm.ErrNotFound) {
 		return err
 	}
 	return nil
@@ -142,5 +142,5 @@ func (s *Service) RemoveNamedSchedule(ctx context.Context, name, by string) erro
 	if _, err := s.NamedSchedule(name); err != nil {
 		return err
 	}
-	return s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Remove: name, By: by})
+	return s.Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Remove: name, By: by})
 }

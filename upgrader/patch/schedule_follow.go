@@ -17,7 +17,7 @@ import (
 
 // followSchedule gives the open runs of a schedule its present window, hosts and options.
 func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedule) error {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil || fsm.Gate(fsm.OpRunAmend, p.Cluster) != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedu
 		if !c.Changes(up) {
 			continue
 		}
-		if err := ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpRunAmend, c)); err != nil {
+		if err := ledger.IgnoreConflict(s.Propose(ctx, fsm.OpRunAmend, c)); err != nil {
 			return err
 		}
 	}

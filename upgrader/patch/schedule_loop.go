@@ -106,7 +106,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	default:
 		attempt.Upgrade = up.ID // it counts as this opening's patch
 		c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
-		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
+		return false, ledger.IgnoreConflict(s.Propose(ctx, fsm.OpPatchAttempt, c))
 	}
 	if !isRefusal(err) {
 		return false, err

@@ -86,7 +86,7 @@ func (s *Service) startScheduled(ctx context.Context, o opening, c choice) error
 		if len(leftOut) > 0 {
 			command.Note += "; left out until they are ready: " + natural.List(leftOut, patch.Few)
 		}
-		return s.ledger().Propose(ctx, fsm.OpHostsStart, command)
+		return s.Propose(ctx, fsm.OpHostsStart, command)
 	})
 	return err
 }

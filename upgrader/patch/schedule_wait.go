@@ -153,7 +153,7 @@ func (s *Service) recordRefusal(ctx context.Context, o opening, attempt model.Pa
 	case last.Refusal == attempt.Refusal && reflect.DeepEqual(last.Wait, attempt.Wait) && !undoneSince(o.Picture, *last):
 		return nil
 	}
-	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
+	return ledger.IgnoreConflict(s.Propose(ctx, fsm.OpPatchAttempt, c))
 }
 
 // reviewRefusal repeats the checks of a refused patch after its window, so that its wait ends with the cause.
@@ -169,5 +169,5 @@ func (s *Service) reviewRefusal(ctx context.Context, status model.PatchScheduleS
 	if err != nil {
 		return err
 	}
-	return s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Schedule: status.Name, Ready: true})
+	return s.Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Schedule: status.Name, Ready: true})
 }

@@ -16,7 +16,7 @@ import (
 // ExportSetup returns the sections of the estate file that concern hosts, without secrets.
 func (s *Service) ExportSetup() (model.Setup, error) {
 	out := model.Setup{Labels: map[string]model.Labels{}}
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return out, err
 	}
@@ -63,7 +63,7 @@ type applying struct {
 
 // PlanSetup checks the sections of an estate file that concern hosts, and adds their changes to plan. The writes use ctx.
 func (s *Service) PlanSetup(ctx context.Context, plan *estatefile.Plan, want model.Setup, by string) error {
-	p, err := s.ledger().Look()
+	p, err := s.Look()
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (a *applying) versions() error {
 		},
 		Put: func(q model.WithholdRequest) error { return a.putWithheld(a.ctx, checked[q]) },
 		Remove: func(q model.WithholdRequest) error {
-			return a.ledger().Propose(a.ctx, fsm.OpAllow, fsm.Allow{PackageVersion: estatefile.VersionOf(q), Prune: true})
+			return a.Propose(a.ctx, fsm.OpAllow, fsm.Allow{PackageVersion: estatefile.VersionOf(q), Prune: true})
 		},
 	})
 }

@@ -113,6 +113,6 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 			}
 			c.Withhold, c.Suspects = entries, nil
 		}
-		return s.ledger().Propose(ctx, fsm.OpHostsStart, c)
+		return s.Propose(ctx, fsm.OpHostsStart, c)
 	})
 }

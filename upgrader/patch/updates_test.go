@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/patch/turn"
 )
 
@@ -110,7 +111,7 @@ func BenchmarkUpdates(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
-				s := &Service{Records: &cluster{records: records}}
+				s := &Service{Node: &node.Node{Records: &cluster{records: records}}}
 				for b.Loop() {
 					if all, err := s.Updates("", time.Now()); err != nil || len(all.Updates) != 90 {
 						b.Fatal(len(all.Updates), err)

@@ -58,7 +58,7 @@ func (s *Service) planWithhold(ctx context.Context, q model.WithholdRequest, by 
 }
 
 func (s *Service) putWithheld(ctx context.Context, w model.Withheld) error {
-	err := s.ledger().Propose(ctx, fsm.OpWithhold, w)
+	err := s.Propose(ctx, fsm.OpWithhold, w)
 	if errors.Is(err, fsm.ErrInvalid) {
 		return model.Problemf(model.Refused, "at most %d versions can be withheld by hand, and %d during one patch: "+
 			"remove those that have a successor with `theseus host allow`", patch.OperatorLimit, patch.Limit)
@@ -83,7 +83,7 @@ func (s *Service) Allow(ctx context.Context, one model.PackageVersion) error {
 	}
 	for _, c := range commands {
 		// An earlier command may have covered this one.
-		if err := s.ledger().Propose(ctx, fsm.OpAllow, c); err != nil && !errors.Is(err, fsm.ErrNotFound) {
+		if err := s.Propose(ctx, fsm.OpAllow, c); err != nil && !errors.Is(err, fsm.ErrNotFound) {
 			return err
 		}
 	}
@@ -154,7 +154,7 @@ func (s *Service) AllowRun(ctx context.Context, id string) error {
 		if _, err := s.lookFor(w.PackageVersion); err != nil {
 			return err
 		}
-		return s.ledger().Propose(ctx, fsm.OpAllow, fsm.Allow{Run: w.Run})
+		return s.Propose(ctx, fsm.OpAllow, fsm.Allow{Run: w.Run})
 	}
 	return model.Problemf(model.NotFound, "the run %.80q withholds no version: `theseus host withhold` lists the withheld versions", id).
 		About("hosts", "withheld")

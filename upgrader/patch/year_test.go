@@ -25,6 +25,8 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/patch/hostreport"
 	"github.com/theseusd/theseus/upgrader/patch/turn"
 	"github.com/theseusd/theseus/upgrader/receipt"
@@ -32,6 +34,7 @@ import (
 
 // estate plays nightly patches through the log of a real store, with real receipts. Its hosts all have one status.
 type estate struct {
+	nodetest.NoCluster
 	Agents // only Statuses and Mentions are called
 
 	t       testing.TB
@@ -191,7 +194,7 @@ func (e *estate) patch(id string) {
 
 // play runs the patches night-FIRST to night-LAST.
 func (e *estate) play(first, last int) {
-	maker := receipt.New(receipt.Config{Records: e.store, Cluster: e})
+	maker := &receipt.Maker{Node: &node.Node{Records: e.store, Cluster: e}}
 	for day := first; day <= last; day++ {
 		e.publish(day)
 		e.observe()
@@ -243,7 +246,7 @@ func (e *estate) verify(run string) error {
 }
 
 func (e *estate) report(q hostreport.Query) model.HostReport {
-	r, err := (&Service{Records: e.store, Agents: e}).Report(e.t.Context(), q)
+	r, err := (&Service{Node: &node.Node{Records: e.store}, Agents: e}).Report(e.t.Context(), q)
 	e.ok(err)
 	return r
 }
@@ -287,7 +290,7 @@ func BenchmarkReport_Year(b *testing.B) {
 		restored, backup := e.restored()
 		e.ok(e.verify("night-2"))
 		e.ok(restored.verify("night-2"))
-		kept, err := (&Service{Records: e.store}).Retention()
+		kept, err := (&Service{Node: &node.Node{Records: e.store}}).Retention()
 		e.ok(err)
 		queries := map[string]hostreport.Query{"year": {}, "month": {Since: "30d"}, "host": {On: "n1"}, "cve": {CVE: "CVE-2026-2001"}}
 		for _, name := range slices.Sorted(maps.Keys(queries)) {

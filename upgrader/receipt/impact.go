@@ -2,45 +2,27 @@ package receipt
 
 import (
 	"context"
-	"encoding/json"
-	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in impact*.go measures an upgrade's effect on clients. During an upgrade the members probe each
 // other as a client would: a new API connection, a write and a consistent read. The results go into
 // the upgrade record. An upgrade never waits for a probe or fails because of one.
 
-// ImpactCluster is the cluster access that a Prober needs.
-type ImpactCluster interface {
-	ledger.Proposer
-	peer.Caller
-	// ReadIndex waits until the local store has every write committed before the call.
-	ReadIndex(ctx context.Context) error
-	// Handle registers a member-to-member handler.
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-}
-
-// ImpactConfig holds a Prober's dependencies.
-type ImpactConfig struct {
-	Self    model.Member
-	Cluster ImpactCluster
+// Prober probes other members and writes the results to the upgrade record.
+type Prober struct {
+	*node.Node
 	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
 	// Capabilities returns the running binary's capabilities as text.
 	Capabilities func() string
-	Log          *slog.Logger
-}
 
-// Prober probes other members and writes the results to the upgrade record.
-type Prober struct {
-	ImpactConfig
 	reporting sync.Mutex // held while a report is proposed
 
 	mu        sync.Mutex // guards the fields below
@@ -68,10 +50,10 @@ type lane struct {
 }
 
 // NewProber returns a Prober and registers its member-to-member handlers.
-func NewProber(c ImpactConfig) *Prober {
-	p := &Prober{ImpactConfig: c, changed: make(chan struct{}), targets: map[string]*target{}}
-	c.Cluster.Handle(pathProbe, p.handleProbe)
-	c.Cluster.Handle(pathProbed, p.handleReportNow)
+func NewProber(n *node.Node, connect func(context.Context, model.Member) error, capabilities func() string) *Prober {
+	p := &Prober{Node: n, Connect: connect, Capabilities: capabilities, changed: make(chan struct{}), targets: map[string]*target{}}
+	n.Cluster.Handle(pathProbe, p.handleProbe)
+	n.Cluster.Handle(pathProbed, p.handleReportNow)
 	return p
 }
 

@@ -15,11 +15,14 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // fakePeers simulates the members other than n1, and collects n1's proposals in reports.
 type fakePeers struct {
+	nodetest.NoCluster
 	mu      sync.Mutex
 	refuses error                    // error for every new connection
 	hangs   map[string]time.Duration // how long a new connection to a member waits
@@ -110,7 +113,8 @@ func picture(up *model.Upgrade) ledger.Picture {
 func withProber(t *testing.T, f func(*fakePeers, *Prober)) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &fakePeers{hangs: map[string]time.Duration{}}
-		p := NewProber(ImpactConfig{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "cap_chown=ep" }, Log: slog.New(slog.DiscardHandler)})
+		p := NewProber(&node.Node{Self: sample.Members()["n1"], Cluster: o, Log: slog.New(slog.DiscardHandler)}, o.connect,
+			func() string { return "cap_chown=ep" })
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- p.Run(ctx) }()
@@ -361,8 +365,8 @@ func TestProber_BacksOff(t *testing.T) {
 func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var connects atomic.Int64
-		p := NewProber(ImpactConfig{Self: sample.Members()["n1"], Cluster: &fakePeers{}, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler),
-			Connect: func(context.Context, model.Member) error { connects.Add(1); return nil }})
+		p := NewProber(&node.Node{Self: sample.Members()["n1"], Cluster: &fakePeers{}, Log: slog.New(slog.DiscardHandler)}, func(context.Context, model.Member) error { connects.Add(1); return nil },
+			func() string { return "" })
 		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
 		go p.Run(t.Context())
 		advance(baseInterval / 2)
@@ -377,7 +381,8 @@ func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 func TestProber_DefersFirstReportAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &fakePeers{}
-		p := NewProber(ImpactConfig{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler)})
+		p := NewProber(&node.Node{Self: sample.Members()["n1"], Cluster: o, Log: slog.New(slog.DiscardHandler)}, o.connect,
+			func() string { return "" })
 		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
 		go p.Run(t.Context())
 		var early, later int

@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -74,7 +73,7 @@ func (p *Prober) Report(ctx context.Context) error {
 	if on.upgrade == "" {
 		return nil
 	}
-	err := ledger.Ledger{Proposer: p.Cluster}.Propose(ctx, fsm.OpUpgradeProbed, fsm.UpgradeProbed{ID: on.upgrade, Run: on.run, Member: p.Self.ID, Seen: seen,
+	err := p.Propose(ctx, fsm.OpUpgradeProbed, fsm.UpgradeProbed{ID: on.upgrade, Run: on.run, Member: p.Self.ID, Seen: seen,
 		Runs: model.Executable{Version: p.Self.Version, Image: p.Self.Image, Capabilities: p.Capabilities()}})
 	if err == nil || errors.Is(err, fsm.ErrConflict) { // a conflict means that another run has begun
 		return nil

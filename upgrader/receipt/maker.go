@@ -2,11 +2,8 @@ package receipt
 
 import (
 	"context"
-	"crypto"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -16,45 +13,17 @@ import (
 	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/node"
 )
-
-// Records reads this member's copy of the replicated records.
-type Records interface {
-	ledger.Records
-	// Changed is closed at the next change of the records.
-	Changed() <-chan struct{}
-}
-
-// Cluster is the Maker's interface to the cluster.
-type Cluster interface {
-	ledger.Proposer
-	peer.Caller
-	Leading() bool
-	// Leadership is closed at the next change of Leading.
-	Leadership() <-chan struct{}
-	// Purposed makes a key that the cluster's CA certifies for one purpose.
-	Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error)
-}
-
-// Config holds a Maker's dependencies.
-type Config struct {
-	Self    model.Member
-	Records Records
-	Cluster Cluster
-	Log     *slog.Logger
-}
 
 // Maker issues receipts while this member leads. It is not safe for concurrent use.
 type Maker struct {
-	Config
+	*node.Node
+
 	past  string // key of the last history entry that was checked
 	due   string // the run and outcome that get the next receipt
 	since time.Time
 }
-
-// New returns a Maker.
-func New(c Config) *Maker { return &Maker{Config: c} }
 
 // settleDelay is how long an outcome must be stable before it gets a receipt. An upgrade without a soak is
 // completed right after it finishes, and members may still be reporting their probes.
@@ -166,5 +135,5 @@ func (m *Maker) make(ctx context.Context, p ledger.Picture, u model.Upgrade) err
 			return err
 		}
 	}
-	return ledger.IgnoreConflict(ledger.Ledger{Proposer: m.Cluster}.Propose(ctx, fsm.OpReceiptPut, c))
+	return ledger.IgnoreConflict(m.Propose(ctx, fsm.OpReceiptPut, c))
 }

@@ -14,10 +14,13 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/export"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // soloCluster is a cluster of one, which applies proposals directly to its store.
 type soloCluster struct {
+	nodetest.NoCluster
 	t       *testing.T
 	store   *store.Store
 	index   uint64
@@ -90,7 +93,7 @@ func startedUpgrade(t *testing.T) (*Maker, *soloCluster) {
 		fsm.New(fsm.OpStageCommit, fsm.StageCommit{ID: "u", Upgrade: model.Upgrade{ID: "u", From: "1.0.0", Archive: archive, Phase: model.PhaseStaged, By: "eve"}}),
 	)
 	l.start(model.Options{})
-	return New(Config{Self: model.Member{ID: "1", Name: "n1"}, Records: s, Cluster: l}), l
+	return &Maker{Node: &node.Node{Self: model.Member{ID: "1", Name: "n1"}, Records: s, Cluster: l}}, l
 }
 
 // start starts the upgrade and records probes of its member.

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// causesOf returns the typed causes of the wait of the run in p. Package runview has their words.
+// causesOf returns the typed causes of the wait of the run in p. Package view has their words.
 func causesOf(p ledger.Picture) []view.Cause {
 	up := p.Upgrade
 	if rollbackOf(up) == model.BackDone {

@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/testrecords"
+	"github.com/theseusd/theseus/upgrader/node"
 	patchjob "github.com/theseusd/theseus/upgrader/patch"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/report/view"
@@ -66,7 +67,7 @@ func (p patches) complete(id string) {
 
 func (p patches) past(id string) report.PastUpgrade {
 	p.t.Helper()
-	item, err := report.ReadHistoryItem(p.Records, (&patchjob.Service{Records: p.Records}).Calls, id)
+	item, err := report.ReadHistoryItem(p.Records, (&patchjob.Service{Node: &node.Node{Records: p.Records}}).Calls, id)
 	if err != nil {
 		p.t.Fatal(err)
 	}

@@ -16,6 +16,9 @@ import (
 )
 
 // migrationWait fills in w for an upgrade that waits for a migration.
+//
+// The job on record is only the latest one, so the names come from the phases that are due. Expand and migrate run before
+// the completion, while a rollback is still a way out. Contract and task run after it, and then none may be offered.
 func migrationWait(p ledger.Picture, w *view.WaitingFor) {
 	up := p.Upgrade
 	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{chooseBack}
@@ -37,6 +40,7 @@ func migrationWait(p ledger.Picture, w *view.WaitingFor) {
 		w.Until, w.Then = stallsAt(up, p.Job), "the migration is paused if it has made no progress, and other writes are accepted again"
 		w.Timeout = true
 	}
+	// A job that has failed, stalled or been paused does not go on by itself, so each of those waits for an operator.
 	switch j := p.Job; {
 	case j.OfService() != nil && j.State == model.JobFailed:
 		w.For = view.Operator

@@ -20,7 +20,7 @@ import (
 // Rebar's clients read an upgrade's state.
 func Profile(p ledger.Picture) model.Profile { return View(p).Profile() }
 
-// View returns the params of the tracking profile. Package status adds those that need more than the records.
+// View returns the params of the tracking profile. control.Status adds those that need more than the records.
 func View(p ledger.Picture) view.Run {
 	r := recordedView(p)
 	r.Issues = Issues(p)

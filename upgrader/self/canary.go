@@ -3,7 +3,6 @@ package self
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -13,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // The code in canary*.go tests, on the first upgraded member, that the new version works and can still be
@@ -23,47 +23,21 @@ import (
 //
 // The package only records the proof; rollout acts on it.
 
-// CanaryCluster is the Canary's interface to the cluster.
-type CanaryCluster interface {
-	// Propose commits a command and returns once it is applied locally.
-	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// ReadIndex waits until the local store has every commit from before the call.
-	ReadIndex(ctx context.Context) error
-	// Call calls a member, possibly this one.
-	Call(ctx context.Context, member, path string, in, out any) error
-	// Handle registers the handler for a Call path.
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-}
-
-// Trials runs other binaries on copies of this member's records.
-type Trials interface {
-	Run(ctx context.Context, x Executable, upgrade string) (preflight.TrialResult, error)
-	Limit() time.Duration // the timeout of a run
-}
-
-// CanaryConfig holds a Canary's dependencies.
-type CanaryConfig struct {
-	Self    model.Member
-	Cluster CanaryCluster
-	Records ledger.Log
-	Trials  Trials
-	// Kept returns the path of this member's previous binary with that image, or a *binary.NotKeptError.
-	Kept func(image string) (path string, err error)
+// Canary runs the canary test on upgraded members, and handles the test's requests to this member.
+type Canary struct {
+	*node.Node
+	Own    *binary.Own
+	Trials *TrialRunner
 	// Shapes, if set, returns the types of this version's API responses.
 	Shapes func(context.Context) (map[string]string, error)
 }
 
-// Canary runs the canary test on upgraded members, and handles the test's requests to this member.
-type Canary struct{ CanaryConfig }
-
-// NewCanary returns a Canary and registers its handlers for calls from other members.
-func NewCanary(config CanaryConfig) *Canary {
-	p := &Canary{config}
+// listen registers the handlers for calls from other members.
+func (p *Canary) listen() {
 	p.Cluster.Handle(pathWrite, p.answerWrite)
 	p.Cluster.Handle(pathRead, p.answerRead)
 	p.Cluster.Handle(pathShapes, p.answerShapes)
 	p.Cluster.Handle(pathRollback, p.answerRollback)
-	return p
 }
 
 // Prove tests on an upgraded member that the new version works and that the previous binary can read its
@@ -73,7 +47,7 @@ func (p *Canary) Prove(ctx context.Context, on ledger.Picture, member string) er
 	if err != nil {
 		return err
 	}
-	now, err := ledger.Ledger{Records: p.Records}.Look()
+	now, err := p.Look()
 	if err != nil {
 		return err
 	}
@@ -81,7 +55,7 @@ func (p *Canary) Prove(ctx context.Context, on ledger.Picture, member string) er
 		return nil // another leader has recorded a result meanwhile
 	}
 	proof.At = ledger.Stamp()
-	return p.propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: on.Upgrade.ID, Note: note, Proof: proof})
+	return p.Propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: on.Upgrade.ID, Note: note, Proof: proof})
 }
 
 func (p *Canary) prove(ctx context.Context, on ledger.Picture, member string) (proof model.Proof, note string, err error) {
@@ -135,8 +109,4 @@ func (p *Canary) ask(ctx context.Context, member, path string, in, out any) erro
 	ctx, cancel := context.WithTimeout(ctx, canaryCallLimit)
 	defer cancel()
 	return p.Cluster.Call(ctx, member, path, in, out)
-}
-
-func (p *Canary) propose(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.Ledger{Proposer: p.Cluster}.Propose(ctx, op, body)
 }

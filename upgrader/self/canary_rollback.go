@@ -31,7 +31,7 @@ func (p *Canary) tryKept(ctx context.Context, up *model.Upgrade) (t preflight.Tr
 	if row.Image == p.Self.Image {
 		return preflight.TrialResult{Note: "it runs the previous version"}, nil
 	}
-	kept, err := p.Kept(row.Image)
+	kept, err := p.Own.Kept(row.Image)
 	var gone *binary.NotKeptError
 	switch {
 	case errors.As(err, &gone):

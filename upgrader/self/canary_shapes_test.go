@@ -10,6 +10,8 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 func TestLostShapes_ComparesAPIResponseTypes(t *testing.T) {
@@ -51,7 +53,7 @@ func empty(s map[string]string) { maps.DeleteFunc(s, func(string, string) bool {
 
 // apis holds each member's API response types.
 type apis struct {
-	CanaryCluster
+	nodetest.NoCluster
 	shapes map[string]map[string]string
 }
 
@@ -63,8 +65,8 @@ func (a apis) Call(_ context.Context, member, _ string, _, out any) error {
 // The canary may become the leader and test itself. Its API must still be compared with an older member's.
 func TestCompareShapes_CanaryLeads(t *testing.T) {
 	before, after := map[string]string{"/info.version": "string"}, map[string]string{}
-	p := &Canary{CanaryConfig{Self: model.Member{ID: "2", Image: "new"}, Cluster: apis{shapes: map[string]map[string]string{"1": before, "2": after}},
-		Shapes: func(context.Context) (map[string]string, error) { return after, nil }}}
+	p := &Canary{Node: &node.Node{Self: model.Member{ID: "2", Image: "new"}, Cluster: apis{shapes: map[string]map[string]string{"1": before, "2": after}}},
+		Shapes: func(context.Context) (map[string]string, error) { return after, nil }}
 	on := ledger.Picture{Members: map[string]model.Member{"2": {Name: "n2", Version: "1.1.0", Image: "new"}},
 		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "2", Step: model.StepDone}}}}
 	if found, compared, err := p.compareShapes(t.Context(), on, "2"); err != nil || compared || len(found) > 0 {

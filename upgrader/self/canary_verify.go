@@ -16,12 +16,12 @@ const verifyLimit = 10 * time.Second
 func (p *Canary) Verify(ctx context.Context, up *model.Upgrade) error {
 	ctx, cancel := context.WithTimeout(ctx, verifyLimit)
 	defer cancel()
-	if err := p.propose(ctx, fsm.OpProbe, fsm.Probe{Member: p.Self.ID}); err != nil {
+	if err := p.Propose(ctx, fsm.OpProbe, fsm.Probe{Member: p.Self.ID}); err != nil {
 		return err
 	}
 	if err := p.Cluster.ReadIndex(ctx); err != nil {
 		return fmt.Errorf("read consistently: %w", err)
 	}
-	return p.propose(ctx, fsm.OpUpgradeVerified, fsm.UpgradeMember{
+	return p.Propose(ctx, fsm.OpUpgradeVerified, fsm.UpgradeMember{
 		ID: up.ID, Member: p.Self.ID, Note: p.Self.Name + ": verified, wrote and read on " + p.Self.Version})
 }

@@ -4,46 +4,34 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/self/binary"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // The code in candidate*.go prepares the next binary before the swap. It extracts the binary from the
 // package or fetches it from another member, checks the prerequisites of a swap, and runs the trial
 // run on copies of this member's records.
 
-// CandidateConfig holds an Examiner's dependencies.
-type CandidateConfig struct {
-	Self    model.Member
-	DataDir string
-	Own     *binary.Own // the running binary
-	Trials  *TrialRunner
-	Cluster ledger.Proposer
-
-	// Package opens this member's copy of a package.
-	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// Vouch verifies a package against the currently trusted keys.
-	Vouch func(*staging.Package, model.Archive) error
-	// Fetch downloads a binary from a member that runs it.
-	Fetch func(ctx context.Context, image string) (path string, err error)
-}
-
 // Examiner extracts and tests the binary that will replace the running one.
 type Examiner struct {
-	CandidateConfig
+	*node.Node
+	Own      *binary.Own
+	Keys     *stage.Keys
+	Trials   *TrialRunner
+	Releases *Releases
+
 	// checked is the result of the last trial run of Check. If it is not committed in time, it is proposed again without
 	// another trial run, which would keep a busy cluster from recovering.
 	checked fsm.UpgradeChecked
 }
-
-// NewExaminer returns an Examiner.
-func NewExaminer(c CandidateConfig) *Examiner { return &Examiner{CandidateConfig: c} }
 
 // KeepCopy keeps a copy of the records as of an upgrade's staging, as the starting point of its trial runs.
 // The copy is removed when the upgrade is completed or deleted.
@@ -71,7 +59,7 @@ func (e *Examiner) CheckIn(ctx context.Context, p ledger.Picture) error {
 		}
 		e.checked = checked
 	}
-	return ledger.Ledger{Proposer: e.Cluster}.Propose(ctx, fsm.OpUpgradeChecked, e.checked)
+	return e.Propose(ctx, fsm.OpUpgradeChecked, e.checked)
 }
 
 // agreedElsewhere reports whether an observer may skip the scenario, because a member with the same binary has passed it in this run.
@@ -155,3 +143,6 @@ func (e *Examiner) Prerequisites(ctx context.Context) (found []string) {
 	}
 	return found
 }
+
+// Limit returns the timeout of a trial run.
+func (e *Examiner) Limit() time.Duration { return e.Trials.Limit() }

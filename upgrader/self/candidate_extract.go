@@ -24,14 +24,14 @@ func (e *Examiner) Unpack(ctx context.Context, a model.Archive) []string {
 // Extract extracts this member's new binary beside the old one. If the package has been unstaged, it fetches
 // the binary from a peer that runs it.
 func (e *Examiner) Extract(ctx context.Context, a model.Archive) (path string, err error) {
-	pkg, err := e.Package(ctx, a)
+	pkg, err := e.OpenPackage(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return e.Fetch(ctx, a.Images[e.Self.Platform])
+		return e.Releases.Fetch(ctx, a.Images[e.Self.Platform])
 	}
 	if err != nil {
 		return "", err
 	}
-	if err := e.Vouch(pkg, a); err != nil {
+	if err := e.Keys.Vouch(pkg, a); err != nil {
 		return "", err
 	}
 	bin, _, err := pkg.Binary(e.Self.Platform)
@@ -41,3 +41,6 @@ func (e *Examiner) Extract(ctx context.Context, a model.Archive) (path string, e
 	defer bin.Close()
 	return e.Own.Extract(ctx, bin, a.Images[e.Self.Platform])
 }
+
+// Vouched returns an error unless a currently trusted key has signed a package.
+func (e *Examiner) Vouched(ctx context.Context, a model.Archive) error { return e.Keys.Check(ctx, a) }

@@ -8,10 +8,15 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // leaderless remembers the last proposal, and commits none.
-type leaderless struct{ last fsm.UpgradeChecked }
+type leaderless struct {
+	nodetest.NoCluster
+	last fsm.UpgradeChecked
+}
 
 func (l *leaderless) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	return fsm.Answer{}, errors.Join(errors.New("no leader"), json.Unmarshal(c.Body, &l.last))
@@ -19,7 +24,7 @@ func (l *leaderless) Propose(_ context.Context, c fsm.Command) (fsm.Answer, erro
 
 func TestCheck_OneTrialRunPerRun(t *testing.T) {
 	cluster := &leaderless{}
-	e := NewExaminer(CandidateConfig{Self: model.Member{ID: "n1", Image: "new", Version: "1.1.0"}, Cluster: cluster})
+	e := &Examiner{Node: &node.Node{Self: model.Member{ID: "n1", Image: "new", Version: "1.1.0"}, Cluster: cluster}}
 	for _, step := range []struct {
 		run      int
 		version  string // a trial run fails unless this is the member's

@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 func TestReplay_SkippedOnlyInFirstRunWithSameBinary(t *testing.T) {
-	e := NewExaminer(CandidateConfig{Self: model.Member{ID: "n1", Image: "old"}})
+	e := &Examiner{Node: &node.Node{Self: model.Member{ID: "n1", Image: "old"}}}
 	for name, one := range map[string]struct {
 		runs int
 		row  model.Progress

@@ -3,20 +3,21 @@ package self
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/self/binary"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // The code in catchup*.go recovers a member whose store has stopped and that therefore cannot follow the upgrade
 // record. If the member's version cannot read what the others wrote, it fetches their release from one of
 // them, provided that a trusted key signed the release. The stopped member cannot write to the log, so
-// another member claims the turn on its behalf. The decisions are in table.go.
+// another member claims the turn on its behalf. The decisions are in catchup_table.go.
 
 // CatchupStore is this member's stopped store.
 type CatchupStore interface {
@@ -30,6 +31,7 @@ type CatchupStore interface {
 
 // CatchupExchange restarts this process or swaps its binary. Restart and Swap return only on failure.
 type CatchupExchange interface {
+	CheckSettings() error
 	Restart(ctx context.Context) error
 	// Arm prepares Swap for the extracted binary with this image.
 	Arm(upgrade string, attempt int, image string, deadline time.Duration) error
@@ -38,21 +40,21 @@ type CatchupExchange interface {
 	PutBack(upgrade string) (reason string, was bool)
 }
 
+// CatchupExaminer tests the release of another member.
+type CatchupExaminer interface {
+	// TryExecutable calls layOut to put a binary of this version on disk, and does its trial run.
+	TryExecutable(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) preflight.TrialResult
+	// Limit returns the timeout of a trial run.
+	Limit() time.Duration
+}
+
 // Follower recovers a member whose store has stopped. It is not safe for concurrent use.
 type Follower struct {
-	Store    CatchupStore
+	*node.Node
+	Stopped  CatchupStore
 	Releases *Releases
 	Exchange CatchupExchange
-	// SkipWithOthers makes the next start skip the entry that stopped the store, if a majority of the others
-	// has skipped it.
-	SkipWithOthers func(context.Context) (bool, error)
-	// TryExecutable calls layOut to put a binary of this version on disk, and does its trial run.
-	TryExecutable func(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) preflight.TrialResult
-	// CheckSettings, if set, returns an error if the next binary must not start with the current settings.
-	CheckSettings func() error
-	// Busy is called before a slow step: a download and a trial run.
-	Busy func()
-	Log  *slog.Logger
+	Examiner CatchupExaminer
 
 	trialResult trialResult // of the last release tested
 }
@@ -101,12 +103,12 @@ func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
 const minFreeSpace = 16 << 20
 
 func (f *Follower) observe(ctx context.Context) (s catchupSituation, err error) {
-	s = catchupSituation{replaced: f.Store.Replaced(), operator: f.Store.AwaitsPerson(), disk: f.Store.DiskRecovered() == nil}
-	if found := binary.Room(f.Releases.DataDir, minFreeSpace); found != nil {
+	s = catchupSituation{replaced: f.Stopped.Replaced(), operator: f.Stopped.AwaitsPerson(), disk: f.Stopped.DiskRecovered() == nil}
+	if found := binary.Room(f.DataDir, minFreeSpace); found != nil {
 		s.full = found.String()
 	}
 	if !s.replaced && !s.operator && !s.disk {
-		s.skipped, err = f.SkipWithOthers(ctx)
+		s.skipped, err = f.Cluster.SkipWithOthers(ctx)
 	}
 	return s, err
 }
@@ -115,12 +117,10 @@ func (f *Follower) observe(ctx context.Context) (s catchupSituation, err error) 
 // release that its peers run, asks a peer to claim the turn, and swaps the binary. The version rules do not
 // apply, because the cluster's records supersede the member's own.
 func (f *Follower) takeRelease(ctx context.Context, p ledger.Picture) error {
-	if f.CheckSettings != nil { // the swap would refuse too, but only after a turn has been claimed
-		if err := f.CheckSettings(); err != nil {
-			return fmt.Errorf("catch up: %w", err)
-		}
+	if err := f.Exchange.CheckSettings(); err != nil { // the swap would refuse too, but only after a turn has been claimed
+		return fmt.Errorf("catch up: %w", err)
 	}
-	f.Busy()
+	f.Loop.Busy(f.Examiner.Limit() + stage.AttestLimit)
 	peer, o, err := f.Releases.Find(ctx, p)
 	if err != nil {
 		return fmt.Errorf("catch up: %w", err)
@@ -139,7 +139,7 @@ func (f *Follower) takeRelease(ctx context.Context, p ledger.Picture) error {
 
 func (f *Follower) test(ctx context.Context, peer string, o Offer) trialResult {
 	began := time.Now()
-	t := f.TryExecutable(ctx, o.Version, o.Upgrade, func() (string, error) { return f.Releases.Take(ctx, peer, o.Image) })
+	t := f.Examiner.TryExecutable(ctx, o.Version, o.Upgrade, func() (string, error) { return f.Releases.Take(ctx, peer, o.Image) })
 	return trialResult{o.Image, t.Findings, time.Now().Add(min(retryFactor*time.Since(began), maxRetryDelay))}
 }
 

@@ -26,7 +26,7 @@ func (r *Releases) Claim(ctx context.Context, member string, o Offer) (attempt i
 	ctx, cancel := context.WithTimeout(ctx, claimLimit)
 	defer cancel()
 	var turn lateTurn
-	err = r.Peers.Call(ctx, member, pathLate, lateClaim{Upgrade: o.Upgrade, Member: r.Self.ID, Boot: r.Self.Boot}, &turn)
+	err = r.Cluster.Call(ctx, member, pathLate, lateClaim{Upgrade: o.Upgrade, Member: r.Self.ID, Boot: r.Self.Boot}, &turn)
 	return turn.Attempt, err
 }
 
@@ -52,13 +52,13 @@ func (r *Releases) Find(ctx context.Context, p ledger.Picture) (peer string, o O
 func (r *Releases) ask(ctx context.Context, member string) (o Offer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	if err := r.Peers.Call(ctx, member, pathRelease, struct{}{}, &o); err != nil {
+	if err := r.Cluster.Call(ctx, member, pathRelease, struct{}{}, &o); err != nil {
 		return o, err
 	}
 	if o.Platform != r.Self.Platform {
 		return o, fmt.Errorf("it runs on %s, not on %s", o.Platform, r.Self.Platform)
 	}
-	trust, err := r.Trust()
+	trust, err := r.Keys.Now()
 	if err != nil {
 		return o, err
 	}
@@ -79,17 +79,17 @@ const downloadIdleLimit = 2 * time.Minute
 func (r *Releases) Take(ctx context.Context, member, image string) (path string, err error) {
 	ctx, deadline := peer.WithIdleLimit(ctx, downloadIdleLimit)
 	defer deadline.Stop()
-	body, _, err := r.Peers.Fetch(ctx, member, pathBinary, struct{}{})
+	body, _, err := r.Cluster.Fetch(ctx, member, pathBinary, struct{}{})
 	if err != nil {
 		return "", fmt.Errorf("fetch the release: %w", err)
 	}
 	defer body.Close()
-	return r.Extract(ctx, deadline.Reader(body), image)
+	return r.Own.Extract(ctx, deadline.Reader(body), image)
 }
 
 // Fetch downloads the binary with this image from a peer that runs it.
 func (r *Releases) Fetch(ctx context.Context, image string) (path string, err error) {
-	p, err := r.Ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return "", err
 	}

@@ -14,12 +14,17 @@ import (
 	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/testrecords"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // offeringPeers are other members, each with the release that it offers.
 type offeringPeers struct {
-	CatchupPeers
+	nodetest.NoCluster
 	offers map[string]Offer
 }
 
@@ -99,13 +104,13 @@ func TestFind_RequiresTrustedKey(t *testing.T) {
 		"of a version from before":      {newOffer(t, "0.9.0", ours), "not newer"},
 		"that is empty":                 {Offer{}, "not on linux/amd64"},
 	} {
-		r := &Releases{CatchupConfig: CatchupConfig{Trust: func() (staging.Trust, error) { return trust, nil }, Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"},
-			Peers: offeringPeers{offers: map[string]Offer{"a": c.offer}}}}
+		r := &Releases{Node: &node.Node{Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"}, Cluster: offeringPeers{offers: map[string]Offer{"a": c.offer}}},
+			Keys: keysOf(t, trust)}
 		members := map[string]model.Member{"me": {ID: "me"}, "a": {ID: "a", Name: "a"}}
 		if _, _, err := r.Find(t.Context(), ledger.Picture{Members: members}); err == nil || !strings.Contains(err.Error(), c.word) {
 			t.Errorf("offer %s: error = %v, want %q", name, err, c.word)
 		}
-		r.Peers = offeringPeers{offers: map[string]Offer{"a": c.offer, "b": good}}
+		r.Cluster = offeringPeers{offers: map[string]Offer{"a": c.offer, "b": good}}
 		members["b"] = model.Member{ID: "b", Name: "b"}
 		if peer, o, err := r.Find(t.Context(), ledger.Picture{Members: members}); err != nil || peer != "b" || o.Image != good.Image {
 			t.Errorf("an offer %s hides a valid one: %s, %v", name, peer, err)
@@ -114,7 +119,7 @@ func TestFind_RequiresTrustedKey(t *testing.T) {
 }
 
 func TestFind_NoOtherMember(t *testing.T) {
-	r := &Releases{CatchupConfig: CatchupConfig{Self: model.Member{ID: "n1"}}}
+	r := &Releases{Node: &node.Node{Self: model.Member{ID: "n1"}}}
 	_, _, err := r.Find(t.Context(), ledger.Picture{Members: map[string]model.Member{"n1": {}}})
 	if err == nil || err.Error() != "there is no other member to copy a release from" {
 		t.Errorf("%v", err)
@@ -122,7 +127,7 @@ func TestFind_NoOtherMember(t *testing.T) {
 }
 
 // hungPeer accepts requests and never responds, like a stopped process.
-type hungPeer struct{ CatchupPeers }
+type hungPeer struct{ nodetest.NoCluster }
 
 func (hungPeer) Call(ctx context.Context, _, _ string, _, _ any) error {
 	<-ctx.Done()
@@ -132,9 +137,14 @@ func (hungPeer) Call(ctx context.Context, _, _ string, _, _ any) error {
 // The lagging member's main loop waits for Claim, so it needs a timeout.
 func TestClaim_TimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &Releases{CatchupConfig: CatchupConfig{Peers: hungPeer{}}}
+		r := &Releases{Node: &node.Node{Cluster: hungPeer{}}}
 		if _, err := r.Claim(t.Context(), "n2", Offer{}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+// keysOf returns the keys of a member in a cluster without key lists.
+func keysOf(t *testing.T, own staging.Trust) *stage.Keys {
+	return &stage.Keys{Node: &node.Node{Records: testrecords.New(t, fsm.Level)}, Own: own}
 }

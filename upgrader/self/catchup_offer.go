@@ -17,7 +17,10 @@ import (
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/self/binary"
+	"github.com/theseusd/theseus/upgrader/stage"
 )
 
 // The paths that a member serves for a lagging peer. The peer can fetch the running release with its
@@ -42,41 +45,20 @@ type Offer struct {
 	Proof    staging.Proof `json:"proof"`
 }
 
-// CatchupPeers sends and handles member-to-member requests.
-type CatchupPeers interface {
-	Call(ctx context.Context, member, path string, in, out any) error
-	// Fetch requests a streamed response. The caller closes the body.
-	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
-}
-
-// CatchupConfig holds the dependencies of Releases.
-type CatchupConfig struct {
-	Ledger  ledger.Ledger
-	Peers   CatchupPeers
-	Self    model.Member
-	Trust   func() (staging.Trust, error) // the currently trusted keys
-	DataDir string
-	// Package opens this member's copy of a package.
-	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// Extract writes a binary beside the running one and verifies its image.
-	Extract func(ctx context.Context, from io.Reader, image string) (path string, err error)
-}
-
 // Releases exchanges releases between members.
 type Releases struct {
-	CatchupConfig
+	*node.Node
+	Own  *binary.Own
+	Keys *stage.Keys
+
 	proofSaved bool // proofFile matches the running image
 }
 
-// NewReleases returns a Releases and registers its member-to-member handlers.
-func NewReleases(c CatchupConfig) *Releases {
-	r := &Releases{CatchupConfig: c}
-	c.Peers.Handle(pathRelease, r.handleRelease)
-	c.Peers.HandleStream(pathBinary, r.handleBinary)
-	c.Peers.Handle(pathLate, r.handleLateClaim)
-	return r
+// listen registers the handlers for calls from other members.
+func (r *Releases) listen() {
+	r.Cluster.Handle(pathRelease, r.handleRelease)
+	r.Cluster.HandleStream(pathBinary, r.handleBinary)
+	r.Cluster.Handle(pathLate, r.handleLateClaim)
 }
 
 // KeepRunning saves the running release's signature while its package is still here. Unstaging deletes the
@@ -90,7 +72,7 @@ func (r *Releases) KeepRunning(ctx context.Context, p ledger.Picture) error {
 		r.proofSaved = err == nil
 		return err
 	}
-	pkg, err := r.Package(ctx, p.Upgrade.Archive)
+	pkg, err := r.OpenPackage(ctx, p.Upgrade.Archive)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil // this member was upgraded without the package
 	}
@@ -130,7 +112,7 @@ func (r *Releases) savedOffer() (o Offer, err error) {
 
 // handleRelease offers the running release if the cluster has finished upgrading to it.
 func (r *Releases) handleRelease(context.Context, json.RawMessage) (any, error) {
-	p, err := r.Ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +164,7 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 	if err := json.Unmarshal(in, &c); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the turn claim: %v", err)
 	}
-	p, err := r.Ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -191,11 +173,11 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 		return nil, model.Problemf(model.Conflict, "%s could not be upgraded in %d attempts: replace its binary by hand", name, rollout.Attempts)
 	}
 	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // a service upgrade has replaced the theseusd release as the current record, so make the release current again; a conflict is reported below
-		if err := ledger.IgnoreConflict(r.Ledger.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
+		if err := ledger.IgnoreConflict(r.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
 			return nil, err
 		}
 	}
-	err = r.Ledger.Propose(ctx, fsm.OpUpgradeLate, fsm.UpgradeLate{ID: c.Upgrade, Member: c.Member, Boot: c.Boot,
+	err = r.Propose(ctx, fsm.OpUpgradeLate, fsm.UpgradeLate{ID: c.Upgrade, Member: c.Member, Boot: c.Boot,
 		Note: fmt.Sprintf("%s: stopped at data that its version cannot read; its turn is claimed through %s", name, r.Self.Name)})
 	if errors.Is(err, fsm.ErrConflict) {
 		return nil, model.Problemf(model.Conflict, "%s cannot be upgraded now: another member is being upgraded, or a newer upgrade is in progress and must be completed or unstaged first", name)
@@ -203,7 +185,7 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 	if err != nil {
 		return nil, err
 	}
-	if p, err = r.Ledger.Look(); err != nil {
+	if p, err = r.Look(); err != nil {
 		return nil, err
 	}
 	if up := p.Daemon().Record(); up != nil && up.Turn != nil && up.Turn.Member == c.Member && up.Turn.Boot == c.Boot {

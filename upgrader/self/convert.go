@@ -10,34 +10,19 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // The code in convert*.go runs after an upgrade is completed, when no member can be rolled back any more.
 // It raises the protocol level and converts Theseus's own records in batches. The decisions are in
-// table.go, and the conversions are listed in store/fsm. For user data, see package migrate.
+// convert_table.go, and the conversions are listed in store/fsm. For user data, see package migrate.
 
 // batch is the number of records converted per command.
 const batch = 500
 
-// ConvertCluster is the cluster access that a Converter needs.
-type ConvertCluster interface {
-	ledger.Proposer
-	Leading() bool
-}
-
-// ConvertConfig holds a Converter's dependencies.
-type ConvertConfig struct {
-	Self    model.Member
-	Records ledger.Log
-	Cluster ConvertCluster
-}
-
 // Converter updates the cluster's protocol level and record formats while this member is the leader.
-type Converter struct{ ConvertConfig }
-
-// NewConverter returns a Converter.
-func NewConverter(c ConvertConfig) *Converter { return &Converter{c} }
+type Converter struct{ *node.Node }
 
 // Convert performs the next conversion step, if one is due.
 func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, err error) {
@@ -51,7 +36,7 @@ func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, 
 	}
 	switch rollout.Decide(convertRows(), s) {
 	case raiseLevel:
-		return true, ledger.IgnoreConflict(c.propose(ctx, fsm.OpClusterLevel, fsm.ClusterLevel{Before: p.Cluster.Level, Level: fsm.Level}))
+		return true, ledger.IgnoreConflict(c.Propose(ctx, fsm.OpClusterLevel, fsm.ClusterLevel{Before: p.Cluster.Level, Level: fsm.Level}))
 	case makeJob:
 		return true, c.makeJob(ctx, p)
 	}
@@ -90,7 +75,7 @@ func (c *Converter) uniform(p ledger.Picture) bool {
 }
 
 func (c *Converter) makeJob(ctx context.Context, p ledger.Picture) error {
-	err := c.propose(ctx, fsm.OpJobMake, fsm.JobMake{ID: fmt.Sprintf("%s-%d", fsm.ConvertAction, c.Records.Applied()), Action: fsm.ConvertAction,
+	err := c.Propose(ctx, fsm.OpJobMake, fsm.JobMake{ID: fmt.Sprintf("%s-%d", fsm.ConvertAction, c.Records.Applied()), Action: fsm.ConvertAction,
 		By: rollout.ByItself, Reason: "cluster version " + p.Cluster.Version})
 	if errors.Is(err, fsm.ErrExists) {
 		return nil // another leader was faster
@@ -106,7 +91,7 @@ func (c *Converter) Job(ctx context.Context, a *jobs.Attempt) error {
 			return err
 		}
 		at := left[0]
-		err = c.propose(ctx, fsm.OpStoreConvert, fsm.Convert{Name: at.Name, After: at.After, Limit: batch})
+		err = c.Propose(ctx, fsm.OpStoreConvert, fsm.Convert{Name: at.Name, After: at.After, Limit: batch})
 		if err != nil {
 			return fmt.Errorf("convert %s after %d records: %w", at.Name, at.Count, err)
 		}
@@ -128,8 +113,4 @@ func (c *Converter) left() (left []fsm.Converted, total int64, err error) {
 		return err
 	})
 	return left, total, err
-}
-
-func (c *Converter) propose(ctx context.Context, op fsm.Op, body any) error {
-	return ledger.Ledger{Proposer: c.Cluster}.Propose(ctx, op, body)
 }

@@ -16,6 +16,6 @@ func (c *Converter) mark(ctx context.Context, p ledger.Picture) (bool, error) {
 	if !c.Cluster.Leading() || p.Cluster.Era != nil || fsm.Gate(fsm.OpEraMark, p.Cluster) != nil {
 		return false, nil
 	}
-	return true, c.propose(ctx, fsm.OpEraMark, fsm.EraMark{
+	return true, c.Propose(ctx, fsm.OpEraMark, fsm.EraMark{
 		Era: model.Era{Version: p.Cluster.Version, Since: ledger.Stamp()}})
 }

@@ -8,5 +8,5 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// mark does nothing without the era tag; see next_era.go.
+// mark does nothing without the era tag; see convert_next_era.go.
 func (c *Converter) mark(context.Context, ledger.Picture) (bool, error) { return false, nil }

@@ -6,6 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -31,7 +32,7 @@ func TestConvertTable_Decisions(t *testing.T) {
 }
 
 func TestUniform_TrueIfAllMembersRunThisBuild(t *testing.T) {
-	c := NewConverter(ConvertConfig{Self: model.Member{Version: "1.1.0", Image: "sha256:amd"}})
+	c := &Converter{Node: &node.Node{Self: model.Member{Version: "1.1.0", Image: "sha256:amd"}}}
 	brought := &model.Upgrade{Completed: true, Archive: model.Archive{Images: map[string]string{"linux/arm64": "sha256:arm"}}}
 	member := func(image string) model.Member { return model.Member{Platform: "linux/arm64", Image: image} }
 	for name, one := range map[string]struct {

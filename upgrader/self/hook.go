@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -26,38 +26,15 @@ type HookPaths struct {
 	Post  string // runs when the turn is over, however it ended
 }
 
-// HookCluster is the cluster access that a Hooks needs.
-type HookCluster interface {
-	ledger.Proposer
-	// ReadIndex waits until the local store has every write committed before the call.
-	ReadIndex(ctx context.Context) error
-}
-
-// HookConfig holds a Hooks's dependencies.
-type HookConfig struct {
-	HookPaths
-	Records ledger.Records
-	Cluster HookCluster
-	Self    model.Member
-	DataDir string
-	// Rest returns the delay before the drain hook is retried in a new turn, after this many failures.
-	Rest func(failures int) time.Duration
-	// Busy tells the loop's watchdog how long the next step may take.
-	Busy func(time.Duration)
-	Log  *slog.Logger
-}
-
 // Hooks runs one member's hooks. Only Posted is safe for concurrent use.
 type Hooks struct {
-	HookConfig
-	ledger  ledger.Ledger
+	*node.Node
+	HookPaths
+	// Rest returns the delay before the drain hook is retried in a new turn, after this many failures.
+	Rest func(failures int) time.Duration
+
 	drained turn   // the last turn for which the drain hook ran
 	lastErr string // so that a repeated error is logged once
-}
-
-// NewHooks returns a Hooks.
-func NewHooks(c HookConfig) *Hooks {
-	return &Hooks{HookConfig: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
 // HookError reports a hook's failure on one line.
@@ -110,7 +87,7 @@ func (r *Hooks) backoff(ctx context.Context, up *model.Upgrade) error {
 		return nil
 	}
 	wait := r.Rest(failures)
-	r.Busy(wait + backoffMargin)
+	r.Loop.Busy(wait + backoffMargin)
 	r.Log.Info("waiting before the drain hook is retried", "rest", wait)
 	return sleep.OrErr(ctx, wait)
 }
@@ -143,7 +120,7 @@ func (r *Hooks) afterTurn(ctx context.Context, cluster model.Cluster, t turn) er
 	r.Log.Warn("the post hook failed", "error", failure)
 	note := r.Self.Name + ": " + (&HookError{failure}).Error()
 	op, body := fsm.UpgradeEvent{ID: t.Upgrade, Member: r.Self.ID, Note: note}.Command(cluster)
-	err := r.ledger.Propose(ctx, op, body)
+	err := r.Propose(ctx, op, body)
 	if errors.Is(err, fsm.ErrNotFound) || errors.Is(err, fsm.ErrConflict) {
 		return nil // the upgrade was unstaged meanwhile
 	}
@@ -172,7 +149,7 @@ func (r *Hooks) Posted(ctx context.Context) error {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return fmt.Errorf("check whether the turn has ended: %w", err)
 	}
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil || t.heldBy(p, r.Self.ID) {
 		return err
 	}

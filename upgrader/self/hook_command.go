@@ -24,7 +24,7 @@ const (
 
 // run runs a hook to completion, and kills any processes that it left.
 func (r *Hooks) run(ctx context.Context, which, path string, t turn) error {
-	r.Busy(limit + 2*grace)
+	r.Loop.Busy(limit + 2*grace)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	output := child.Keep(outputLimit)

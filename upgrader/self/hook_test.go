@@ -13,6 +13,8 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
@@ -37,8 +39,7 @@ func linesOf(t *testing.T, file string) []string {
 
 // newRunner returns a Hooks for n1, without a cluster.
 func newRunner(t *testing.T) *Hooks {
-	return NewHooks(HookConfig{DataDir: t.TempDir(), Self: model.Member{ID: "n1", Version: "1.1.0"},
-		Busy: func(time.Duration) {}, Log: slog.New(slog.DiscardHandler)})
+	return &Hooks{Node: &node.Node{DataDir: t.TempDir(), Self: model.Member{ID: "n1", Version: "1.1.0"}, Loop: nodetest.NoLoop{}, Log: slog.New(slog.DiscardHandler)}}
 }
 
 func TestTurnOf_RollbackSwapsVersions(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"sync"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -36,31 +36,13 @@ const (
 	pathTurn  = "/restart/turn"
 )
 
-// RestartCluster is the Restarter's interface to the cluster.
-type RestartCluster interface {
-	peer.Caller
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-	ReadIndex(ctx context.Context) error
-	HandOver(ctx context.Context, to string) error
-	Voters() []string
-}
-
-// RestartRecords reads this member's records.
-type RestartRecords interface {
-	Look() (ledger.Picture, error)
-	Jobs() ([]model.Job, error)
-	Applied() uint64
-}
-
 // Daemon is this member's process.
 type Daemon interface {
 	// Check returns the reasons why the process would not start, or would not apply its settings, after a
 	// re-exec.
 	Check() []string
-	// Wake has the loop call Restarter.TakeTurn.
-	Wake()
-	// Busy tells the loop's watchdog how long the next step may take.
-	Busy(time.Duration)
+	// Jobs returns the jobs on record.
+	Jobs() ([]model.Job, error)
 	// RunDrainHook runs the drain hook, and arranges for the post hook to run once the turn has ended.
 	RunDrainHook(ctx context.Context, job string, attempt int) error
 	// Spared returns an error if the other voters would lack a quorum without this member.
@@ -72,18 +54,10 @@ type Daemon interface {
 	Reexec(ctx context.Context) error
 }
 
-// RestartConfig holds a Restarter's dependencies.
-type RestartConfig struct {
-	Self    model.Member
-	Records RestartRecords
-	Cluster RestartCluster
-	Daemon  Daemon
-	Log     *slog.Logger
-}
-
 // Restarter runs rolling restarts on the leader, and this member's turn in them.
 type Restarter struct {
-	RestartConfig
+	*node.Node
+	Daemon Daemon
 
 	mu      sync.Mutex
 	asked   bool       // the leader has announced a turn
@@ -92,16 +66,16 @@ type Restarter struct {
 }
 
 // NewRestarter returns a Restarter and registers its handlers for calls from other members.
-func NewRestarter(c RestartConfig) *Restarter {
-	r := &Restarter{RestartConfig: c}
-	c.Cluster.Handle(pathCheck, func(context.Context, json.RawMessage) (any, error) { return checkAnswer{r.Daemon.Check()}, nil })
-	c.Cluster.Handle(pathTurn, r.answerTurn)
+func NewRestarter(n *node.Node, d Daemon) *Restarter {
+	r := &Restarter{Node: n, Daemon: d}
+	n.Cluster.Handle(pathCheck, func(context.Context, json.RawMessage) (any, error) { return checkAnswer{r.Daemon.Check()}, nil })
+	n.Cluster.Handle(pathTurn, r.answerTurn)
 	return r
 }
 
 // Last returns the latest restart job, or nil.
 func (r *Restarter) Last() (last *model.Job, err error) {
-	all, err := r.Records.Jobs()
+	all, err := r.Daemon.Jobs()
 	for _, j := range all {
 		if j.Action == RestartAction && (last == nil || j.Number > last.Number) {
 			last = &j
@@ -110,18 +84,13 @@ func (r *Restarter) Last() (last *model.Job, err error) {
 	return last, err
 }
 
-// JobActive reports whether a job is running or about to run. j may be nil.
-func JobActive(j *model.Job) bool {
-	return j != nil && (j.State == model.JobRunning || j.State == model.JobWaiting)
-}
-
 type checkAnswer struct {
 	Problems []string `json:"problems"`
 }
 
 // check returns an error if the cluster's state or any member's settings prevent a restart.
 func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
-	p, err := r.Records.Look()
+	p, err := r.Look()
 	if err != nil {
 		return err
 	}

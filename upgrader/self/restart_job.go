@@ -86,7 +86,7 @@ func (r *run) save(ctx context.Context) error {
 }
 
 func (r *run) all(ctx context.Context) error {
-	p, err := r.Records.Look()
+	p, err := r.Look()
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (r *run) grant(ctx context.Context, m model.Member) error {
 	}
 	var own peer.Health
 	err := retry(ctx, healthLimit, func(ctx context.Context) error {
-		p, err := r.Records.Look()
+		p, err := r.Look()
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
 )
 
 // RestartJobs creates and cancels jobs.
@@ -20,7 +21,7 @@ func ignoresQuorum(j model.Job, cluster model.Cluster) bool {
 
 // Start creates the restart job if every member is able to restart. The job replaces an earlier one that
 // failed.
-func (r *Restarter) Start(ctx context.Context, jobs RestartJobs, by string, ignoreQuorum bool) (model.Job, error) {
+func (r *Restarter) Start(ctx context.Context, runner RestartJobs, by string, ignoreQuorum bool) (model.Job, error) {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return model.Job{}, err
 	}
@@ -28,18 +29,18 @@ func (r *Restarter) Start(ctx context.Context, jobs RestartJobs, by string, igno
 	if err != nil {
 		return model.Job{}, err
 	}
-	if JobActive(last) {
+	if jobs.Active(last) {
 		return model.Job{}, model.Problemf(model.Conflict, "a rolling restart is in progress: follow it with `theseus jobs log %s --follow`, or stop it with `theseus jobs cancel %[1]s`", last.ID)
 	}
 	if err := r.check(ctx, ignoreQuorum); err != nil {
 		return model.Job{}, err
 	}
 	if last != nil && last.State == model.JobFailed {
-		if _, err := jobs.Cancel(ctx, last.ID, by); err != nil {
+		if _, err := runner.Cancel(ctx, last.ID, by); err != nil {
 			return model.Job{}, err
 		}
 	}
-	p, err := r.Records.Look()
+	p, err := r.Look()
 	if err != nil {
 		return model.Job{}, err
 	}
@@ -47,5 +48,5 @@ func (r *Restarter) Start(ctx context.Context, jobs RestartJobs, by string, igno
 	if ignoreQuorum {
 		c.Reason = legacy.WithoutQuorum + c.Reason
 	}
-	return jobs.Create(ctx, c)
+	return runner.Create(ctx, c)
 }

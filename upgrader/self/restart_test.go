@@ -17,6 +17,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -26,12 +28,14 @@ type world struct {
 	job       model.Job
 	leader    string
 	voters    []string
-	nodes     map[string]*node
+	nodes     map[string]*restartNode
 	restarted []string
 	calls     sync.Mutex
 }
 
-type node struct {
+type restartNode struct {
+	nodetest.NoCluster
+	nodetest.NoRecords
 	*world
 	id       string
 	r        *Restarter
@@ -47,18 +51,19 @@ type node struct {
 }
 
 func newWorld() *world {
-	w := &world{leader: "a", voters: []string{"a", "b", "c"}, nodes: map[string]*node{}, job: model.Job{ID: "j", Action: RestartAction, State: model.JobRunning},
+	w := &world{leader: "a", voters: []string{"a", "b", "c"}, nodes: map[string]*restartNode{}, job: model.Job{ID: "j", Action: RestartAction, State: model.JobRunning},
 		picture: ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Members: map[string]model.Member{}}}
 	for _, id := range []string{"a", "b", "c", "d"} {
 		w.picture.Members[id] = model.Member{ID: id, Name: id, Observer: id == "d"}
-		w.nodes[id] = &node{world: w, id: id, handlers: map[string]func(context.Context, json.RawMessage) (any, error){}, hook: func() error { return nil }}
+		w.nodes[id] = &restartNode{world: w, id: id, handlers: map[string]func(context.Context, json.RawMessage) (any, error){}, hook: func() error { return nil }}
 		w.nodes[id].boot("1")
 	}
 	return w
 }
 
-func (n *node) boot(boot string) {
-	n.r = NewRestarter(RestartConfig{Self: model.Member{ID: n.id, Name: n.id, Boot: boot}, Records: n, Cluster: n, Daemon: n, Log: slog.New(slog.DiscardHandler)})
+func (n *restartNode) boot(boot string) {
+	n.r = NewRestarter(&node.Node{Self: model.Member{ID: n.id, Name: n.id, Boot: boot}, Records: n, Cluster: n,
+		Loop: nodetest.NoLoop{}, Log: slog.New(slog.DiscardHandler)}, n)
 }
 
 // run runs the job as jobs.Runner would.
@@ -72,7 +77,7 @@ func (w *world) run(ctx context.Context) error {
 
 func (w *world) Job() model.Job                  { return w.job }
 func (w *world) Log(string, ...any)              {}
-func (w *world) Look() (ledger.Picture, error)   { return w.picture, nil }
+func (w *world) KeptPicture() ledger.Picture     { return w.picture }
 func (w *world) Jobs() ([]model.Job, error)      { return []model.Job{w.job}, nil }
 func (w *world) Applied() uint64                 { return 7 }
 func (w *world) Voters() []string                { return w.voters }
@@ -116,18 +121,16 @@ func (w *world) Call(ctx context.Context, member, path string, in, out any) erro
 	return errors.Join(err, turnErr, json.Unmarshal(raw, out))
 }
 
-func (n *node) Handle(path string, h func(context.Context, json.RawMessage) (any, error)) {
+func (n *restartNode) Handle(path string, h func(context.Context, json.RawMessage) (any, error)) {
 	n.handlers[path] = h
 }
-func (n *node) Check() []string                                 { return n.problems }
-func (n *node) Wake()                                           {}
-func (n *node) Busy(time.Duration)                              {}
-func (n *node) RunDrainHook(context.Context, string, int) error { return n.hook() }
-func (n *node) Spared(context.Context) error                    { return n.notSpareable }
-func (n *node) Drain(context.Context)                           { n.drained = true }
-func (n *node) Undrain()                                        { n.drained = false }
+func (n *restartNode) Check() []string                                 { return n.problems }
+func (n *restartNode) RunDrainHook(context.Context, string, int) error { return n.hook() }
+func (n *restartNode) Spared(context.Context) error                    { return n.notSpareable }
+func (n *restartNode) Drain(context.Context)                           { n.drained = true }
+func (n *restartNode) Undrain()                                        { n.drained = false }
 
-func (n *node) Reexec(context.Context) error {
+func (n *restartNode) Reexec(context.Context) error {
 	entry := n.id
 	for _, other := range n.nodes {
 		if time.Now().Before(other.caughtUpAt) {
@@ -144,31 +147,31 @@ func (n *node) Reexec(context.Context) error {
 
 func TestRun_RestartOrderAndRefusals(t *testing.T) {
 	upgrade := &model.Upgrade{Phase: model.PhaseRolling}
-	during := func(n *node, change func()) { n.hook = func() error { change(); return nil } }
+	during := func(n *restartNode, change func()) { n.hook = func() error { change(); return nil } }
 	for name, c := range map[string]struct {
-		arrange         func(w *world, b *node)
+		arrange         func(w *world, b *restartNode)
 		restarted, want string
 	}{
-		"observers first, leader last": {func(*world, *node) {}, "d b c a", ""},
-		"typo":                         {func(_ *world, b *node) { b.problems = []string{"typo"} }, "", "b: typo"},
-		"member down":                  {func(_ *world, b *node) { b.down = true }, "", "b: does not answer"},
-		"older protocol":               {func(w *world, _ *node) { w.picture.Cluster.Level = 6 }, "", "level 7"},
-		"upgrade runs":                 {func(w *world, _ *node) { w.picture.Upgrade = upgrade }, "", "in progress"},
-		"two voters":                   {func(w *world, _ *node) { w.voters = w.voters[:2] }, "", "--ignore quorum"},
-		"two voters, accepted":         {func(w *world, _ *node) { w.voters, w.job.IgnoreQuorum = w.voters[:2], true }, "d b c a", ""},
-		"accepted at level 7": {func(w *world, _ *node) {
+		"observers first, leader last": {func(*world, *restartNode) {}, "d b c a", ""},
+		"typo":                         {func(_ *world, b *restartNode) { b.problems = []string{"typo"} }, "", "b: typo"},
+		"member down":                  {func(_ *world, b *restartNode) { b.down = true }, "", "b: does not answer"},
+		"older protocol":               {func(w *world, _ *restartNode) { w.picture.Cluster.Level = 6 }, "", "level 7"},
+		"upgrade runs":                 {func(w *world, _ *restartNode) { w.picture.Upgrade = upgrade }, "", "in progress"},
+		"two voters":                   {func(w *world, _ *restartNode) { w.voters = w.voters[:2] }, "", "--ignore quorum"},
+		"two voters, accepted":         {func(w *world, _ *restartNode) { w.voters, w.job.IgnoreQuorum = w.voters[:2], true }, "d b c a", ""},
+		"accepted at level 7": {func(w *world, _ *restartNode) {
 			w.voters, w.job.Reason, w.picture.Cluster.Level = w.voters[:2], legacy.WithoutQuorum, 7
 		}, "d b c a", ""},
-		"a reason accepts nothing": {func(w *world, _ *node) {
+		"a reason accepts nothing": {func(w *world, _ *restartNode) {
 			w.voters, w.job.Reason, w.picture.Cluster.Level = w.voters[:2], legacy.WithoutQuorum, 8
 		}, "", "--ignore quorum"},
-		"does not start":               {func(_ *world, b *node) { b.dies = true }, "d b", "b is not back after 5m"},
-		"hook fails":                   {func(_ *world, b *node) { b.hook = func() error { return errors.New("hook") } }, "d", "keeps serving: hook"},
-		"other member dies":            {func(w *world, b *node) { during(w.nodes["d"], func() { w.nodes["c"].down = true }) }, "d", "c: does not answer"},
-		"typo during the drain":        {func(_ *world, b *node) { during(b, func() { b.problems = []string{"typo"} }) }, "d", "keeps serving: typo"},
-		"quorum lost during the drain": {func(_ *world, b *node) { during(b, func() { b.notSpareable = errors.New("no quorum") }) }, "d", "no quorum"},
-		"upgrade during the drain":     {func(w *world, b *node) { during(b, func() { w.picture.Upgrade = upgrade }) }, "d", "in progress"},
-		"canceled during the drain":    {func(w *world, b *node) { during(b, func() { w.job.State = model.JobCanceled }) }, "d", "withdrawn"},
+		"does not start":               {func(_ *world, b *restartNode) { b.dies = true }, "d b", "b is not back after 5m"},
+		"hook fails":                   {func(_ *world, b *restartNode) { b.hook = func() error { return errors.New("hook") } }, "d", "keeps serving: hook"},
+		"other member dies":            {func(w *world, b *restartNode) { during(w.nodes["d"], func() { w.nodes["c"].down = true }) }, "d", "c: does not answer"},
+		"typo during the drain":        {func(_ *world, b *restartNode) { during(b, func() { b.problems = []string{"typo"} }) }, "d", "keeps serving: typo"},
+		"quorum lost during the drain": {func(_ *world, b *restartNode) { during(b, func() { b.notSpareable = errors.New("no quorum") }) }, "d", "no quorum"},
+		"upgrade during the drain":     {func(w *world, b *restartNode) { during(b, func() { w.picture.Upgrade = upgrade }) }, "d", "in progress"},
+		"canceled during the drain":    {func(w *world, b *restartNode) { during(b, func() { w.job.State = model.JobCanceled }) }, "d", "withdrawn"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -43,7 +44,7 @@ func (r *Restarter) answerTurn(_ context.Context, raw json.RawMessage) (any, err
 		return turnAnswer{r.Self.Boot, r.failure}, nil
 	}
 	r.asked = true
-	r.Daemon.Wake()
+	r.Loop.Wake()
 	return turnAnswer{Boot: r.Self.Boot}, nil
 }
 
@@ -74,7 +75,7 @@ func (r *Restarter) TakeTurn(ctx context.Context, _ ledger.Picture) (acted bool,
 // granted returns the job in which the local records give this process the turn, or nil.
 func (r *Restarter) granted() (*model.Job, error) {
 	j, err := r.Last()
-	if err != nil || !JobActive(j) {
+	if err != nil || !jobs.Active(j) {
 		return nil, err
 	}
 	if at := parseCheckpoint(j.Checkpoint); at.member != r.Self.ID || at.boot != r.Self.Boot {
@@ -103,7 +104,7 @@ func (r *Restarter) reexec(ctx context.Context, a restartTry) error {
 // settings are valid. An upgrade that starts after the consistent read finds this member's loop busy, and
 // grants no turn until the member is back.
 func (r *Restarter) checkCanRestart(ctx context.Context, a restartTry) error {
-	r.Daemon.Busy(spareLimit + 2*restartCallLimit)
+	r.Loop.Busy(spareLimit + 2*restartCallLimit)
 	err := retry(ctx, spareLimit, func(ctx context.Context) error {
 		if rollout.CanSpareVoter(len(r.Cluster.Voters())) {
 			if err := r.Daemon.Spared(ctx); err != nil {
@@ -115,7 +116,7 @@ func (r *Restarter) checkCanRestart(ctx context.Context, a restartTry) error {
 	if err != nil {
 		return err
 	}
-	p, err := r.Records.Look()
+	p, err := r.Look()
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -21,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in root*.go keeps root's part of Theseus at the cluster's version: the root helper, the CLI and the units. After
@@ -39,23 +38,12 @@ type RootHelper interface {
 	UpgradeSelf(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error
 }
 
-// RootConfig holds a RootWatcher's dependencies.
-type RootConfig struct {
-	Self    model.Member
-	Records ledger.Records
-	DataDir string
-	Root    string // prefix of every host path
-	Helper  RootHelper
-	// Package opens the store's copy of a package.
-	Package func(digest string) (io.ReaderAt, error)
-	// Wake makes the main loop renew the member's report.
-	Wake func()
-	Log  *slog.Logger
-}
-
 // RootWatcher watches one host.
 type RootWatcher struct {
-	RootConfig
+	*node.Node
+	Root   string // prefix of every host path
+	Helper RootHelper
+
 	programs       programs
 	note           atomic.Value // a string
 	clusterVersion atomic.Value // a string, as of the last Keep
@@ -72,8 +60,8 @@ type rootTry struct {
 }
 
 // NewRootWatcher returns a RootWatcher. Call Run, and Keep in the main loop.
-func NewRootWatcher(c RootConfig) *RootWatcher {
-	w := &RootWatcher{RootConfig: c, programs: programs{root: c.Root, read: map[string]reading{}}}
+func NewRootWatcher(n *node.Node, root string, helper RootHelper) *RootWatcher {
+	w := &RootWatcher{Node: n, Root: root, Helper: helper, programs: programs{root: root, read: map[string]reading{}}}
 	w.note.Store("")
 	return w
 }
@@ -128,7 +116,7 @@ func (w *RootWatcher) report(note string) {
 	}
 	note = strings.ToValidUTF8(strings.Join(notes, "; "), "\uFFFD")
 	if w.note.Swap(note) != note {
-		w.Wake()
+		w.Loop.Wake()
 	}
 }
 
@@ -142,7 +130,7 @@ func (w *RootWatcher) obstacle(l lag) (string, error) {
 	case !disk.Exists(w.Root + hostpatch.HostKeysFile):
 		return "root has pinned no key, so run `sudo theseus setup --self-upgrade` there; or " + w.byHand(l), nil
 	}
-	p, err := ledger.Ledger{Records: w.Records}.Look()
+	p, err := w.Look()
 	if err != nil {
 		return "", err
 	}

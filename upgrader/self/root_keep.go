@@ -60,7 +60,7 @@ func (w *RootWatcher) keep(p ledger.Picture) error {
 }
 
 func (w *RootWatcher) copy(a model.Archive) error {
-	pkg, err := w.Package(a.Digest)
+	pkg, err := w.Store.Archive(a.Digest)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil // the note says so
 	}

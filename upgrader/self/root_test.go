@@ -17,11 +17,15 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/testrecords"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // fixture is a member of 1.6.0 whose upgrade has finished, on a host with a pinned key and root's programs of 1.5.0.
 type fixture struct {
+	nodetest.NoRecords
 	*RootWatcher
 	t       *testing.T
 	picture ledger.Picture
@@ -42,11 +46,13 @@ func (f *fixture) UpgradeSelf(_ context.Context, pkg io.ReaderAt, size int64, _ 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
 	self := model.Member{ID: "n1", Version: "1.6.0", Image: "new", Platform: "linux/amd64"}
-	f.RootWatcher = NewRootWatcher(RootConfig{Self: self, Records: f, DataDir: t.TempDir(), Root: t.TempDir(), Helper: f, Wake: func() {},
-		Package: func(string) (io.ReaderAt, error) { return strings.NewReader("zip"), nil }, Log: slog.New(slog.DiscardHandler)})
+	s := testrecords.New(t, fsm.Level).Store
+	archive := nodetest.Keep(t, s, []byte("zip"))
+	archive.Images = map[string]string{self.Platform: "new"}
+	f.RootWatcher = NewRootWatcher(&node.Node{Self: self, Records: f, Store: s, DataDir: t.TempDir(), Loop: nodetest.NoLoop{}, Log: slog.New(slog.DiscardHandler)},
+		t.TempDir(), f)
 	f.picture = ledger.Picture{Cluster: model.Cluster{Version: "1.6.0"}, Members: map[string]model.Member{"n1": self},
-		Upgrade: &model.Upgrade{Phase: model.PhaseFinished,
-			Archive: model.Archive{Size: 3, Images: map[string]string{self.Platform: "new"}}}}
+		Upgrade: &model.Upgrade{Phase: model.PhaseFinished, Archive: archive}}
 	f.put(hostpatch.HostKeysFile, "key")
 	f.install("1.5.0")
 	return f

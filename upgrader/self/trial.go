@@ -3,50 +3,27 @@ package self
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/raftlog"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
-// TrialRecords gives access to this member's records and log.
-type TrialRecords interface {
-	// Copy writes the current records to a file. brief means that the file will be removed soon.
-	Copy(path string, brief bool) error
-	// RecordsSize returns the size of the records in bytes.
-	RecordsSize() (int64, error)
-	Log() *raftlog.Log
-}
-
-// TrialConfig holds a TrialRunner's dependencies.
-type TrialConfig struct {
-	Records TrialRecords
-	DataDir string       // where the copies are stored
-	Self    model.Member // supplies the version and platform to compare with
-	Argv    []string     // the daemon's command line, whose arguments the self-check gets
-	// Tried is called with the report of each completed self-check.
-	Tried func(binary.SelfCheckReport) error
-	// Busy tells the loop's watchdog how long the next step may take.
-	Busy func(time.Duration)
-	Log  *slog.Logger
-}
-
 // TrialRunner performs trial runs, one at a time.
 type TrialRunner struct {
-	TrialConfig
+	*node.Node
+	// Tried is called with the report of each completed self-check. The watcher judges the new binary's start by it.
+	Tried func(binary.SelfCheckReport) error
+	Argv  []string // the daemon's command line, whose arguments the self-check gets
+
 	running sync.Mutex // held during a run
 	kept    *string    // path of the kept copy, or ""; nil before the first KeepCopy
 }
-
-// NewTrialRunner returns a TrialRunner.
-func NewTrialRunner(c TrialConfig) *TrialRunner { return &TrialRunner{TrialConfig: c} }
 
 // dirPrefix starts the name of a run's working directory.
 const dirPrefix = "self-check-"
@@ -73,7 +50,7 @@ func (r *TrialRunner) Run(ctx context.Context, x Executable, upgrade string) (re
 		return result, fmt.Errorf("make a directory for the trial run: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	b := workspace{TrialConfig: r.TrialConfig, dir: dir, executable: x.Path, version: x.Version, image: x.Image,
+	b := workspace{TrialRunner: r, dir: dir, executable: x.Path, version: x.Version, image: x.Image,
 		agreement: r.agreementOf(upgrade), agreedElsewhere: x.Agreed}
 	if err := b.prepare(r.copyOf(upgrade)); err != nil {
 		return result, fmt.Errorf("prepare the trial run: %w", err)
@@ -118,16 +95,16 @@ func selfCheckTimeout(size int64, commands uint64) time.Duration {
 
 // Limit returns the timeout of a whole run: three self-checks, plus making the copies.
 func (r *TrialRunner) Limit() time.Duration {
-	size, err := r.Records.RecordsSize()
+	size, err := r.Store.RecordsSize()
 	if err != nil {
 		size = 0
 	}
-	return 4 * selfCheckTimeout(size, r.Records.Log().Retained())
+	return 4 * selfCheckTimeout(size, r.Store.Log().Retained())
 }
 
 // Room returns the disk space needed for the kept copy and the copies of one run.
 func (r *TrialRunner) Room() uint64 {
-	size, err := r.Records.RecordsSize()
+	size, err := r.Store.RecordsSize()
 	if err != nil {
 		return 0 // the store is closing, or will report the fault itself
 	}

@@ -16,7 +16,7 @@ import (
 
 // workspace holds the files and expected results of one trial run.
 type workspace struct {
-	TrialConfig
+	*TrialRunner
 	dir        string
 	executable string
 	version    string        // the version that the binary must report
@@ -50,7 +50,7 @@ func (b *workspace) path(file string) string { return filepath.Join(b.dir, file)
 
 // prepare creates the copies. staged is the path of the copy kept at the staging.
 func (b *workspace) prepare(staged string) error {
-	if err := b.Records.Copy(b.path(fileNow), true); err != nil {
+	if err := b.Store.Copy(b.path(fileNow), true); err != nil {
 		return err
 	}
 	info, err := os.Stat(b.path(fileNow))
@@ -111,7 +111,7 @@ func (b *workspace) prepareStaged(staged string) (note string, err error) {
 		after, err = indexOf(b.path(fileStaged))
 	}
 	if err == nil && after <= b.index {
-		b.commands, err = replay.Since(b.Records.Log(), after, b.index, replayLimit)
+		b.commands, err = replay.Since(b.Store.Log(), after, b.index, replayLimit)
 	}
 	if b.commands != nil {
 		return "", nil

@@ -44,7 +44,7 @@ func (r *TrialRunner) KeepCopy(upgrade string, now bool) error {
 		return err
 	}
 	if want == "" {
-		if err := r.Records.Log().Release(); err != nil {
+		if err := r.Store.Log().Release(); err != nil {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (r *TrialRunner) KeepCopy(upgrade string, now bool) error {
 // Copy copies the current records for an upgrade's trial runs. A failure is only logged: the trial runs then
 // replay fewer commands, and say so in their results.
 func (r *TrialRunner) Copy(upgrade string) {
-	r.Busy(r.Limit())
+	r.Loop.Busy(r.Limit())
 	if err := r.copy(upgrade); err != nil {
 		r.Log.Warn("could not keep a copy of the records for the trial run", "error", err)
 	}
@@ -83,10 +83,10 @@ func (r *TrialRunner) Advance(upgrade string, run preflight.TrialResult) {
 	if len(run.Findings) > 0 || run.Replayed <= fewCommands {
 		return
 	}
-	r.Busy(r.Limit())
-	size, err := r.Records.RecordsSize()
+	r.Loop.Busy(r.Limit())
+	size, err := r.Store.RecordsSize()
 	if err == nil && size < int64(run.Replayed)*copiedPerCommand {
-		err = r.Records.Copy(r.copyOf(upgrade), false)
+		err = r.Store.Copy(r.copyOf(upgrade), false)
 	}
 	if err != nil {
 		r.Log.Warn("could not renew the copy of the records for the trial run", "error", err)
@@ -95,10 +95,10 @@ func (r *TrialRunner) Advance(upgrade string, run preflight.TrialResult) {
 
 // copy copies the records, and makes the log retain later commands.
 func (r *TrialRunner) copy(upgrade string) error {
-	if err := r.Records.Log().Retain(replayLimit); err != nil { // retain before copying, so that no command is missed
+	if err := r.Store.Log().Retain(replayLimit); err != nil { // retain before copying, so that no command is missed
 		return err
 	}
-	return r.Records.Copy(r.copyOf(upgrade), false)
+	return r.Store.Copy(r.copyOf(upgrade), false)
 }
 
 func (r *TrialRunner) removeCopies(but string) error {

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -18,6 +17,8 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
@@ -116,10 +117,8 @@ func newMember(t *testing.T, fault string) *member {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { m.must(m.store.Close()) })
-	m.TrialRunner = NewTrialRunner(TrialConfig{Records: m.store, DataDir: dir, Argv: []string{"theseusd", fault},
-		Self:  model.Member{Version: "1.0.0", Platform: platform()},
-		Tried: func(binary.SelfCheckReport) error { m.tried++; return nil },
-		Busy:  func(time.Duration) {}, Log: slog.New(slog.DiscardHandler)})
+	m.TrialRunner = &TrialRunner{Node: &node.Node{Records: m.store, DataDir: dir, Self: model.Member{Version: "1.0.0", Platform: platform()}, Loop: nodetest.NoLoop{}, Log: slog.New(slog.DiscardHandler), Store: m.store},
+		Argv: []string{"theseusd", fault}, Tried: func(binary.SelfCheckReport) error { m.tried++; return nil }}
 	m.apply(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	return m
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
@@ -24,36 +23,22 @@ import (
 // re-executes as the other binary. Every step can be repeated, and the upgrade record, not this
 // process, remembers which step is due.
 
-// TurnCluster is the Turn's interface to the cluster.
-type TurnCluster interface {
-	ledger.Proposer
-	peer.Caller
-	Voters() []string
-}
-
-// TurnConfig holds a Turn's dependencies.
-type TurnConfig struct {
-	Exchange Exchange
-	Self     model.Member
-	Cluster  TurnCluster
-	Hooks    *Hooks
-	// Extract unpacks this member's binary from a package, next to the running one.
-	Extract func(context.Context, model.Archive) (path string, err error)
-	// Vouched returns an error unless a currently trusted key has signed a package.
-	Vouched func(context.Context, model.Archive) error
-	// KeptReads tests whether the previous binary can read the current records. No findings means
-	// that it can.
-	KeptReads func(context.Context, *model.Upgrade) (findings []string, err error)
+// Unpacker is the part of an Examiner that a turn needs. Tests replace it to fill the disk.
+type Unpacker interface {
+	Extract(context.Context, model.Archive) (path string, err error)
+	Vouched(context.Context, model.Archive) error
 }
 
 // Turn performs the steps of this member's turn. It is not safe for concurrent use.
 type Turn struct {
-	TurnConfig
+	*node.Node
+	Exchange  Exchange
+	Hooks     *Hooks
+	Candidate Unpacker
+	Canary    *Canary
+
 	clock rollout.Clock // measures the turn
 }
-
-// NewTurn returns a Turn.
-func NewTurn(c TurnConfig) *Turn { return &Turn{TurnConfig: c} }
 
 // blockedDelay is the retry delay while an operator must act, as on a full disk.
 const blockedDelay = time.Second
@@ -136,15 +121,15 @@ func (h *Turn) placeBinary(ctx context.Context, up *model.Upgrade, image string)
 		if err := h.Exchange.Own.Recall(image); err != nil {
 			return true, err
 		}
-		found, err := h.KeptReads(ctx, up)
+		found, err := h.Canary.KeptReads(ctx, up)
 		if err == nil && len(found) > 0 {
 			return true, errors.New(strings.Join(found, ", "))
 		}
 		return false, err
 	case h.Exchange.Own.Has(image):
-		return true, h.Vouched(ctx, up.Archive)
+		return true, h.Candidate.Vouched(ctx, up.Archive)
 	}
-	if _, err := h.Extract(ctx, up.Archive); err != nil {
+	if _, err := h.Candidate.Extract(ctx, up.Archive); err != nil {
 		return true, fmt.Errorf("unpack the new binary again: %w", err)
 	}
 	return false, nil
@@ -166,7 +151,7 @@ func (h *Turn) endEarly(up *model.Upgrade, from, to model.Step, reason string) e
 }
 
 func (h *Turn) step(ctx context.Context, up *model.Upgrade, from, to model.Step, reason, note string) error {
-	return ledger.Ledger{Proposer: h.Cluster}.Propose(ctx, fsm.OpTurnStep, fsm.TurnStep{
+	return h.Propose(ctx, fsm.OpTurnStep, fsm.TurnStep{
 		ID: up.ID, Member: h.Self.ID, Attempt: up.TurnOf(h.Self.ID).Attempt, From: from, To: to, Boot: h.Self.Boot,
 		Reason: reason, Note: note})
 }

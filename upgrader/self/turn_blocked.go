@@ -32,5 +32,5 @@ func (h *Turn) explain(ctx context.Context, up *model.Upgrade, why string) error
 	if up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
 		return nil
 	}
-	return ledger.IgnoreConflict(ledger.Ledger{Proposer: h.Cluster}.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: w}))
+	return ledger.IgnoreConflict(h.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: w}))
 }

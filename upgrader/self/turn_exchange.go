@@ -3,16 +3,22 @@ package self
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"runtime/debug"
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
 // Process is the interface to the daemon, for draining and re-executing it.
 type Process interface {
+	// NextStart returns the problems that a re-execution would have with the current settings.
+	NextStart() []string
+	// PendingEdits returns those problems of NextStart that the running process does not have. They hold up
+	// every re-execution.
+	PendingEdits() []string
+
 	// LeavingSoon tells the server whether LameDuck is about to be called.
 	LeavingSoon(soon bool)
 	// LameDuck keeps serving but asks clients to come back on new connections.
@@ -36,23 +42,16 @@ type Watcher interface {
 
 // Exchange replaces the running process with another binary.
 type Exchange struct {
+	*node.Node
 	Process Process
 	Own     *binary.Own       // this member's binary on disk
 	Watcher Watcher           // optional
 	Launch  binary.Invocation // how the watcher restarts the daemon
-	Member  string            // this member's ID
-	DataDir string
-	// PendingEdits, if set, returns the problems that a re-execution would have with the edited settings.
-	PendingEdits func() []string
-	Log          *slog.Logger
 }
 
 // CheckSettings returns an error if the next process would not start with the settings, or could not apply them.
 func (x Exchange) CheckSettings() error {
-	if x.PendingEdits == nil {
-		return nil
-	}
-	if problems := x.PendingEdits(); len(problems) > 0 {
+	if problems := x.Process.PendingEdits(); len(problems) > 0 {
 		return errors.New(strings.Join(problems, "; "))
 	}
 	return nil
@@ -72,7 +71,7 @@ func (x Exchange) Near(near bool) {
 // Arm prepares Swap for the given image, whose file must already be beside the running binary.
 func (x Exchange) Arm(upgrade string, attempt int, image string, deadline time.Duration) error {
 	err := x.Own.Arm(binary.Plan{
-		Upgrade: upgrade, Member: x.Member, Attempt: attempt, DataDir: x.DataDir,
+		Upgrade: upgrade, Member: x.Self.ID, Attempt: attempt, DataDir: x.DataDir,
 		Image: image, Deadline: deadline, Start: x.Launch,
 	})
 	if err == nil {

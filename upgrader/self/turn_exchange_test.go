@@ -32,7 +32,10 @@ func TestPreparedSwap_ResetByReboot(t *testing.T) {
 type fakeProcess struct {
 	Process
 	calls []string
+	edits []string
 }
+
+func (l *fakeProcess) PendingEdits() []string { return l.edits }
 
 func (l *fakeProcess) LameDuck() { l.calls = append(l.calls, "drains") }
 
@@ -57,8 +60,8 @@ func TestReexec_RefusedByPendingEdit(t *testing.T) {
 	for name, leave := range map[string]func(Exchange, context.Context) error{
 		"restart": Exchange.Restart, "swap": Exchange.Swap,
 	} {
-		l := &fakeProcess{}
-		x := Exchange{Process: l, Watcher: l, PendingEdits: func() []string { return []string{"a typo"} }}
+		l := &fakeProcess{edits: []string{"a typo"}}
+		x := Exchange{Process: l, Watcher: l}
 		if err := leave(x, t.Context()); err == nil || err.Error() != "a typo" || len(l.calls) > 0 {
 			t.Errorf("%s: calls %q, %v", name, l.calls, err)
 		}

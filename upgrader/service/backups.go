@@ -39,7 +39,7 @@ func askBackups(ctx context.Context, c peer.Caller, members map[string]model.Mem
 
 // Backups returns the backups of a service, by member name.
 func (a *Agent) Backups(ctx context.Context, service string) (map[string]model.HostBackups, error) {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return nil, err
 	}

@@ -112,7 +112,7 @@ func (pr *Pruner) Run(ctx context.Context) error {
 }
 
 func (pr *Pruner) pruneAll(ctx context.Context) error {
-	p, err := pr.Ledger().Look()
+	p, err := pr.Look()
 	if err != nil {
 		return err
 	}

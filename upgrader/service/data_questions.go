@@ -51,7 +51,7 @@ func refuseBesideAttempt(ctx context.Context, c *local.Config, q dataQuestion) e
 	if err := c.Cluster.ReadIndex(ctx); err != nil {
 		return err
 	}
-	p, err := c.Ledger().Look()
+	p, err := c.Look()
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func (k *KeyRelay) relay(ctx context.Context) error {
 	defer k.mu.Unlock()
 	if err == nil && !slices.Equal(issues, k.issues) {
 		k.issues = issues
-		k.Agent.Wake()
+		k.Agent.Loop.Wake()
 	}
 	return err
 }

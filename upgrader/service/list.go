@@ -16,7 +16,7 @@ import (
 // List returns every adopted service of the cluster, by name, with the last probe of each host. Instances on
 // an unreachable member are never reported as healthy.
 func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 
 // ClientNotes returns the steps of a client that cannot be tried at the instances of a service, by member name.
 func (a *Agent) ClientNotes(ctx context.Context, service string) (map[string][]string, error) {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return nil, err
 	}

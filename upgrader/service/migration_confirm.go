@@ -20,7 +20,7 @@ import (
 // confirm records the success of a job's last attempt, or returns the reason against it. It waits for a host that
 // gives no answer.
 func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
-	p, err := w.Ledger().Look()
+	p, err := w.Look()
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
 	q := newCheck(up, *s, j.Action, timeout, confirmingHosts(p, j))
 	q.announce = func(why string) {
 		note := fsm.UpgradeRef{ID: j.Migration.Upgrade, Note: j.Action + ": " + why}
-		if err := w.Ledger().Propose(ctx, fsm.OpUpgradeNote, note); ledger.IgnoreConflict(err) != nil {
+		if err := w.Propose(ctx, fsm.OpUpgradeNote, note); ledger.IgnoreConflict(err) != nil {
 			w.Log.Warn("could not record why a migration waits", "reason", why, "error", err)
 		}
 	}
@@ -64,7 +64,7 @@ func (w *jobWatch) confirm(ctx context.Context, j model.Job) error {
 	w.ended, w.able = time.Time{}, time.Now()
 	note := "no check contradicts the result for " + service.DataPlace(s.Service, target.Cluster)
 	c := fsm.AttemptConfirm{Job: j.ID, Epoch: j.Epoch, Cluster: target.Cluster, Note: note}
-	return ledger.IgnoreConflict(w.Ledger().Propose(ctx, fsm.OpAttemptConfirm, c))
+	return ledger.IgnoreConflict(w.Propose(ctx, fsm.OpAttemptConfirm, c))
 }
 
 // confirmingHosts returns the IDs of the hosts that are asked about a job's next cluster. After the switch that

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // pathAttempt asks a member why it cannot tell the state of an attempt. The answer is "" if it can.
@@ -37,7 +38,7 @@ type Migrator struct {
 // NewMigrator returns a Migrator that answers other members. Call Run too.
 func NewMigrator(a *Agent, attempts host.Attempts) *Migrator {
 	m := &Migrator{Config: a.Config, monitor: a.monitor, attempts: attempts, nudged: make(chan struct{}, 1), troubles: map[string]string{}}
-	local.Handle(a.Cluster, pathAttempt, m.answerAttempt)
+	node.Handle(a.Cluster, pathAttempt, m.answerAttempt)
 	return m
 }
 
@@ -137,7 +138,7 @@ func (m *Migrator) advance(ctx context.Context, a model.Attempt) error {
 		reason := "on " + m.Self.Name + ", " + s.Failure.Reason
 		report.Failure = &model.AttemptFailure{Reason: reason, Retry: s.Failure.Retry}
 	}
-	return ledger.IgnoreConflict(m.Ledger().Propose(ctx, fsm.OpAttemptReport, report))
+	return ledger.IgnoreConflict(m.Propose(ctx, fsm.OpAttemptReport, report))
 }
 
 // needsBackup reports whether an attempt is preceded by a backup. A contract migration is, since it removes data.
@@ -149,7 +150,7 @@ func (m *Migrator) needsBackup(a model.Attempt) (bool, error) {
 	if err != nil || j.Migration.Phase != model.Contract {
 		return false, err
 	}
-	p, err := m.Ledger().Look()
+	p, err := m.Look()
 	up := p.ByID(j.Migration.Upgrade)
 	return up == nil || up.Options.Backup != model.BackupNone, err
 }

@@ -117,7 +117,7 @@ func (w *jobWatch) watch(ctx context.Context, a model.Attempt) {
 	if !heardAgain && !fellSilent {
 		return
 	}
-	err := w.Ledger().Propose(ctx, fsm.OpAttemptSilence, fsm.AttemptSilence{ID: a.ID, Why: why})
+	err := w.Propose(ctx, fsm.OpAttemptSilence, fsm.AttemptSilence{ID: a.ID, Why: why})
 	if ledger.IgnoreConflict(err) != nil && ctx.Err() == nil {
 		w.Log.Warn("could not record the state of a migration's host", "host", a.Host, "error", err)
 	}
@@ -135,7 +135,7 @@ func (w *jobWatch) ask(ctx context.Context, member, attempt string) (why string)
 
 // begin gives an attempt to a host of the job's next cluster. It fails once no host has been able to for a while.
 func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
-	p, err := w.Ledger().Look()
+	p, err := w.Look()
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (w *jobWatch) begin(ctx context.Context, j model.Job) error {
 		if j.Migration.Undo {
 			note = fmt.Sprintf("the undo begins on %s, for %s", host.Name, service.DataPlace(s.Service, cluster))
 		}
-		err = w.Ledger().Propose(ctx, fsm.OpAttemptBegin,
+		err = w.Propose(ctx, fsm.OpAttemptBegin,
 			fsm.AttemptBegin{Job: j.ID, Epoch: j.Epoch, Cluster: cluster, Member: host.ID, Note: note})
 	}
 	if errors.Is(err, fsm.ErrConflict) || time.Since(w.able) < patiencePolls*w.Poll {

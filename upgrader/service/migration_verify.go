@@ -25,7 +25,7 @@ func (k *Keeper) answerUnmigrated(ctx context.Context, service string) (found []
 	if err != nil {
 		return nil, err
 	}
-	p, err := k.executor.Ledger().Look()
+	p, err := k.executor.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func awaitsItsTime(p ledger.Picture, service, name string) bool {
 
 // Unmigrated has every host of a service ask the checks of its migrations, and returns their findings.
 func (a *Agent) Unmigrated(ctx context.Context, members map[string]model.Member, service string) []model.Finding {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return []model.Finding{{Name: model.FindingMigrations, What: "read the migrations of " + service + ": " + err.Error()}}
 	}

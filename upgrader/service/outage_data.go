@@ -50,7 +50,7 @@ func (w *outageWork) copyData(ctx context.Context, p *outagePart) error {
 
 // lookAround requires that nothing of the service has run on any host since its stop.
 func (w *outageWork) lookAround(ctx context.Context) error {
-	p, err := w.Ledger().Look()
+	p, err := w.Look()
 	if err != nil {
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent"
-	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // Keeper does this host's part in the outages of services. It needs only their records, so a host that returns late
@@ -26,8 +26,8 @@ type Keeper struct {
 // NewKeeper returns a Keeper that answers other members. The main loop calls Follow.
 func NewKeeper(e *agent.Executor, h host.Outages) *Keeper {
 	k := &Keeper{executor: e, host: h, tasks: map[string]*agent.Task{}, strays: map[string]*agent.Task{}}
-	local.Handle(e.Cluster, pathData, answerData(e.Config, h))
-	local.Handle(e.Cluster, pathUnmigrated, k.answerUnmigrated)
+	node.Handle(e.Cluster, pathData, answerData(e.Config, h))
+	node.Handle(e.Cluster, pathUnmigrated, k.answerUnmigrated)
 	return k
 }
 
@@ -58,7 +58,7 @@ func (k *Keeper) Follow(ctx context.Context, p ledger.Picture) (acted bool, err 
 			continue
 		}
 		return true, crash.Point("outage-report", func() error {
-			return ledger.IgnoreConflict(k.executor.Ledger().Propose(ctx, t.Outcome.Op, t.Outcome.Body))
+			return ledger.IgnoreConflict(k.executor.Propose(ctx, t.Outcome.Op, t.Outcome.Body))
 		})
 	}
 	return false, nil

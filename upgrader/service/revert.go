@@ -179,7 +179,7 @@ func (t *turn) failRevert(ctx context.Context, reason string) error {
 // pastPoint reports whether the upgrade has passed its point of no return. It asks the other hosts too: an
 // upgraded instance may have become the service's leader while the cluster had no quorum to record that.
 func (t *turn) pastPoint(ctx context.Context) (bool, error) {
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if err != nil {
 		return false, err
 	}
@@ -212,5 +212,5 @@ func (t *turn) ledEarly(now agent.ProbeAnswers) string {
 
 func (t *turn) recordPoint(ctx context.Context, why string) error {
 	point := rollout.Point(t.Upgrade, "", why)
-	return ledger.IgnoreConflict(t.Ledger().Propose(ctx, point.Op, point.Body))
+	return ledger.IgnoreConflict(t.Propose(ctx, point.Op, point.Body))
 }

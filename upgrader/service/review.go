@@ -88,7 +88,7 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 		return len(restarting) > 0 && !restarting[row.Key()] && time.Since(began) < up.Archive.Build(row.Service).Timeout
 	}
 	for {
-		p, err := a.Ledger().Look()
+		p, err := a.Look()
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 		}
 		if t.Waiting() == nil { // set the reason only once, because its text may differ in each probe
 			t.SetWaiting(suspects[0].String())
-			a.Wake()
+			a.Loop.Wake()
 		}
 		if err := sleep.OrErr(ctx, a.Poll); err != nil {
 			return err

@@ -1,5 +1,5 @@
 // Package service upgrades, rolls back and restarts the services of this host, and answers operators' questions about
-// the services of the cluster. Its work in a turn is the switch to another tree; package executor does the rest.
+// the services of the cluster. Its work in a turn is the switch to another tree; package agent does the rest.
 package service
 
 import (
@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -23,9 +24,9 @@ type Agent struct {
 // New returns an Agent that answers other members. After a turn, a service stays drained while repaired returns an error.
 func New(c *local.Config, mon *agent.Monitor, repaired func(ctx context.Context, service string) error) *Agent {
 	a := &Agent{Config: c, monitor: mon, repaired: repaired}
-	local.Handle(c.Cluster, pathPresent, a.answerPresent)
-	local.Handle(c.Cluster, pathNeeds, a.answerNeeds)
-	local.Handle(c.Cluster, pathBackups, a.answerBackups)
+	node.Handle(c.Cluster, pathPresent, a.answerPresent)
+	node.Handle(c.Cluster, pathNeeds, a.answerNeeds)
+	node.Handle(c.Cluster, pathBackups, a.answerBackups)
 	return a
 }
 

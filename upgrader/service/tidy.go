@@ -114,7 +114,7 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 	if !slices.ContainsFunc(s.Installed, func(image string) bool { return image != s.Image && image != s.Kept }) {
 		return nil
 	}
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return fmt.Errorf("old trees of %s are not removed: read the records: %w", s.Name, err)
 	}

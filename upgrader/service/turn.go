@@ -223,7 +223,7 @@ func (t *turn) observeService(ctx context.Context, others bool) (agent.Reading, 
 	if err = cmp.Or(err, r.Check(t.target)); err != nil || !others {
 		return r, err
 	}
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if err != nil || p.ByID(t.Upgrade.ID) == nil {
 		return r, err
 	}

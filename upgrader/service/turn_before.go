@@ -182,11 +182,11 @@ func (t *turn) passPoint(ctx context.Context, reason string) (err error) {
 		return nil
 	}
 	point := rollout.Point(t.Upgrade, t.Self.ID, reason)
-	err = crash.Point("service-point", func() error { return t.Ledger().Propose(ctx, point.Op, point.Body) })
+	err = crash.Point("service-point", func() error { return t.Propose(ctx, point.Op, point.Body) })
 	if ledger.IgnoreConflict(err) != nil || err == nil {
 		return err
 	}
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if err != nil {
 		return err
 	}

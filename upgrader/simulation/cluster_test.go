@@ -87,7 +87,7 @@ func (p *process) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error
 }
 
 func (p *process) propose(op fsm.Op, body any) error {
-	return ledger.Ledger{Proposer: p}.Propose(p.ctx, op, body)
+	return p.node.Propose(p.ctx, op, body)
 }
 
 func (p *process) HandOver(_ context.Context, to string) error {
@@ -147,3 +147,7 @@ func (p *process) health(context.Context, json.RawMessage) (any, error) {
 	}
 	return peer.Health{Boot: p.self.Boot, Image: p.self.Image, Applied: p.w.applied}, nil
 }
+
+func (p *process) InContact(id string) bool { return p.processOf(id) != nil }
+
+func (*process) WaitApplied(context.Context, uint64) error { return nil }

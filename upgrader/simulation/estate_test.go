@@ -16,7 +16,9 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	patchjob "github.com/theseusd/theseus/upgrader/patch"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -150,13 +152,19 @@ func checkedHosts(p *process) *patchjob.Service {
 	s.PrometheusReach = func(context.Context, model.AlertServer, string) (none patchjob.QueryReach) { return none }
 	s.PrometheusBacking = func(context.Context, model.AlertServer, string) (none patchjob.Backing, _ error) { return none, nil }
 	s.PrometheusUptime = func(context.Context, model.AlertServer) (time.Duration, bool) { return time.Hour, true }
-	s.Checker = &control.Checker{ReadinessConfig: control.ReadinessConfig{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
+	s.Checker = &control.Checker{Node: p.node, Jobs: findings{executor: p.agent.Executor}}
 	return s
 }
 
-type waitless struct{ *process }
+// findings has the only check of the jobs that a run of services or hosts needs.
+type findings struct {
+	control.Jobs
+	executor *agent.Executor
+}
 
-func (waitless) WaitApplied(context.Context, uint64) error { return nil }
+func (f findings) Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
+	return f.executor.Findings(ctx, p, o)
+}
 
 func (e *estate) restart(options string) (id string) {
 	e.ask("restart "+options, func(p *process) (err error) {

@@ -10,8 +10,7 @@ import (
 )
 
 func hostControls(p *process) *patchjob.Service {
-	return &patchjob.Service{Records: p, Cluster: p, Checker: checker{p}, Peers: p,
-		Restarting: func() ([]model.Finding, error) { return nil, nil }}
+	return &patchjob.Service{Node: p.node, Checker: checker{p}}
 }
 
 // beginOnHosts repairs what the previous run has broken, and starts a patch, a reboot or a maintenance.

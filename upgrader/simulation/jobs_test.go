@@ -10,7 +10,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
-	"github.com/theseusd/theseus/upgrader/self"
 )
 
 // This file models jobs.Runner, because the real one needs a store on disk.
@@ -25,9 +24,9 @@ type attempt struct {
 // runJobs takes a job or ends a migration, and cancels an attempt that has lost its job.
 func (p *process) runJobs() {
 	all, _ := p.Jobs()
-	i := slices.IndexFunc(all, func(j model.Job) bool { return self.JobActive(&j) })
+	i := slices.IndexFunc(all, func(j model.Job) bool { return jobs.Active(&j) })
 	for k, j := range all { // the real runner lets no service's migration wait for an earlier job
-		if j.OfService() != nil && self.JobActive(&j) && j.Number > all[i].Number {
+		if j.OfService() != nil && jobs.Active(&j) && j.Number > all[i].Number {
 			i = k
 		}
 	}

@@ -15,7 +15,10 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/notify"
 	patchjob "github.com/theseusd/theseus/upgrader/patch"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -35,6 +38,8 @@ const longStride = 93
 
 // needsJudge is a member that only reads. Its caller holds the world's lock.
 type needsJudge struct {
+	nodetest.NoCluster
+	nodetest.NoRecords
 	w        *world
 	stride   uint64 // it judges every nth command, and each that changes a phase
 	sender   *notify.Sender
@@ -48,7 +53,7 @@ type answers map[string]bool
 
 func newNeedsJudge(t *testing.T, w *world) *needsJudge {
 	j := &needsJudge{w: w, stride: 1, queued: map[string]model.Notice{}}
-	j.sender = notify.New(notify.Config{Records: j, Poster: j, Hosts: j})
+	j.sender = notify.New(&node.Node{Records: j}, j, j)
 	if longTests.MatchString(t.Name()) && !*everyStep {
 		j.stride = longStride
 	}
@@ -66,8 +71,7 @@ func (j *needsJudge) check() error {
 	if err := j.queueMessages(); err != nil {
 		return err
 	}
-	reader := control.NewStatus(control.StatusConfig{Records: j, Cluster: j, Comparer: j, Calls: j.calls,
-		Actions: func(ledger.Picture) []view.Action { return nil }})
+	reader := &control.Status{Node: &node.Node{Records: j, Cluster: j}, Comparer: &drive.Comparer{}, Calls: j.calls}
 	needed, err := j.checkRecorded(reader)
 	if err != nil {
 		return err
@@ -206,7 +210,7 @@ func (j *needsJudge) checkLeftDown(reader *control.Status) error {
 
 func (j *needsJudge) Patching(now time.Time) (model.Patching, error) {
 	if j.patching == nil {
-		calls, err := (&patchjob.Service{Records: j}).Calls(now)
+		calls, err := (&patchjob.Service{Node: &node.Node{Records: j}}).Calls(now)
 		if err != nil {
 			return model.Patching{}, err
 		}
@@ -230,5 +234,6 @@ func (j *needsJudge) KeptPicture() ledger.Picture           { return j.w.Picture
 func (j *needsJudge) Applied() uint64                       { return j.w.applied }
 func (*needsJudge) Changed() <-chan struct{}                { return nil }
 func (*needsJudge) Unable() map[string]string               { return nil }
-func (*needsJudge) Differ() map[string]string               { return nil }
 func (*needsJudge) NoLeader() string                        { return "" }
+
+func (*needsJudge) Voters() []string { return nil }

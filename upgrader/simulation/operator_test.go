@@ -220,8 +220,8 @@ func (o *operator) outcome() string {
 }
 
 func controls(p *process) *control.Service {
-	return control.New(control.Config{Self: p.self, Records: p, Cluster: p, Checker: checker{p}, Data: checker{p}, Unwell: p.agent.Services.Unwell,
-		Deleted: func(context.Context) error { return nil }, Ping: p.Ping, Started: p.agent.Services.Started})
+	return &control.Service{Node: p.node, Checker: checker{p}, Data: checker{p}, Unwell: p.agent.Services.Unwell,
+		Deleted: func(context.Context) error { return nil }, Started: p.agent.Services.Started}
 }
 
 // checker validates a start against the records only, so a run may also encounter hosts in a bad state.

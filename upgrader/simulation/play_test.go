@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
+	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/self"
 )
 
 const (
@@ -173,7 +173,7 @@ func (w *world) due(e event, lines int) bool {
 
 func (w *world) over() bool {
 	up, job := w.Record(), w.lastRestart()
-	return (up == nil || up.Completed && up.Turn == nil) && !self.JobActive(&job) && w.Maintenance == nil
+	return (up == nil || up.Completed && up.Turn == nil) && !jobs.Active(&job) && w.Maintenance == nil
 }
 
 // allUp reports whether all members are running, except those that are permanently absent.

@@ -17,6 +17,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/self"
@@ -25,12 +27,15 @@ import (
 
 // process is one theseusd, from its start to its exit.
 type process struct {
+	nodetest.NoCluster
+	nodetest.NoRecords
 	w    *world
 	m    *member
 	self model.Member
 	ctx  context.Context
 	exit context.CancelFunc
 
+	node      *node.Node
 	driver    *drive.Driver
 	agent     *wiring.Agent
 	restarter *self.Restarter
@@ -62,21 +67,20 @@ func (w *world) boot(m *member) {
 	p.ctx, p.exit = context.WithCancel(context.Background())
 	m.process, m.planned = p, false
 
-	log := slog.New(slog.DiscardHandler)
+	p.node = &node.Node{Self: p.self, Records: p, Cluster: p, Loop: nodetest.WakeLoop(p.wake), DataDir: m.dir, Log: slog.New(slog.DiscardHandler)}
 	p.Handle(peer.PathHealth, p.health)
 	var system host.System = fakeSystem{fakeHost{p}}
 	if w.archive != nil {
 		system = versionedSystem{fakeSystem{fakeHost{p}}}
 	}
-	p.agent = wiring.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: p.wake, Log: log,
-		System: system, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
-		PackageSources: p.packageSources, PackageStamp: p.packageStamp,
-		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
+	p.agent = wiring.New(&local.Config{Node: p.node,
+		Host: fakeHost{p}, System: system, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
+		PackageSources: p.packageSources, PackageStamp: p.packageStamp, Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.migrator = servicejob.NewMigrator(p.agent.Services, fakeHost{p})
 	p.keeper = servicejob.NewKeeper(p.agent.Executor, fakeHost{p})
-	p.restarter = self.NewRestarter(self.RestartConfig{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
-	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
-		InContact: func(id string) bool { return p.processOf(id) != nil }, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
+	p.restarter = self.NewRestarter(p.node, restartable{p})
+	p.driver = drive.New(drive.Config{Node: p.node, Daemon: daemon{p}, Services: services{p},
+		Apart: daemon{p}.apart, Now: time.Now})
 
 	shift := time.Duration(1+(m.index+w.firstLoop)%len(w.members)) * offset
 	if w.stress != nil { // any number of loops must fit into a tick

@@ -9,9 +9,7 @@ import (
 // restartable is a model of the process in a rolling restart.
 type restartable struct{ *process }
 
-func (restartable) Wake()              {}
-func (restartable) Busy(time.Duration) {}
-func (r restartable) Undrain()         { r.set(&r.drained, false) }
+func (r restartable) Undrain() { r.set(&r.drained, false) }
 
 func (r restartable) Check() []string {
 	defer r.w.lock()()

@@ -10,21 +10,14 @@ import (
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/staging"
-	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in admission*.go decides whether a package may be staged. It checks the package itself, the
 // members' versions, platforms and host resources, and the previous upgrade.
-
-// AdmissionRecords reads this member's records.
-type AdmissionRecords interface {
-	ledger.Records
-	// Changed returns a channel that is closed when the records change.
-	Changed() <-chan struct{}
-}
 
 // Members asks the members whether they can take a package.
 type Members interface {
@@ -32,27 +25,19 @@ type Members interface {
 	CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error
 }
 
-// AdmissionConfig holds a Admission's dependencies.
-type AdmissionConfig struct {
-	Records AdmissionRecords
+// Admission admits packages. It is safe for concurrent use.
+type Admission struct {
+	*node.Node
+	Keys    *Keys
 	Members Members
-	Trust   func() (staging.Trust, error) // the currently trusted keys
-	Limits  archivefile.Limits
 }
 
-// Admission admits packages. It is safe for concurrent use.
-type Admission struct{ AdmissionConfig }
-
-// NewAdmission returns a Admission.
-func NewAdmission(c AdmissionConfig) *Admission { return &Admission{c} }
-
 func (c *Admission) snapshot() (ledger.Picture, error) {
-	records := ledger.Ledger{Records: c.Records}
-	p, err := records.Look()
+	p, err := c.Look()
 	if err != nil {
 		return p, err
 	}
-	return records.WithPast(p, p.Above)
+	return ledger.WithPast(c.Records, p, p.Above)
 }
 
 // Admit returns an error unless an upload may be staged: the package must be valid, suit each member's
@@ -62,7 +47,7 @@ func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archiv
 	if err != nil {
 		return a, err
 	}
-	trust, err := c.Trust()
+	trust, err := c.Keys.Now()
 	if err != nil {
 		return a, err
 	}

@@ -46,7 +46,7 @@ func (c *Admission) checkEarly(proof staging.Proof, exclude []string) error {
 		return err
 	}
 	if proof.Signature != nil { // a missing signature may still arrive, after the binaries
-		trust, err := c.Trust()
+		trust, err := c.Keys.Now()
 		if err != nil {
 			return err
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 func admissionPlatform() string { return runtime.GOOS + "/" + runtime.GOARCH }
@@ -27,9 +28,6 @@ func admissionPlatform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 type spacious struct{}
 
 func (spacious) CanTake(context.Context, ledger.Picture, model.Archive) error { return nil }
-
-// trustAll accepts unsigned packages.
-func trustAll() (staging.Trust, error) { return staging.Trust{AllowUnsigned: true}, nil }
 
 const everyPhase = `migrations:
   - {name: tidy, phase: task}
@@ -95,7 +93,8 @@ func admit(t *testing.T, version string, archive []byte, others ...model.Member)
 	if err != nil {
 		t.Fatal(err)
 	}
-	control := NewAdmission(AdmissionConfig{Records: s, Members: spacious{}, Limits: archivefile.DefaultLimits(), Trust: trustAll})
+	control := &Admission{Node: &node.Node{Records: s, Limits: archivefile.DefaultLimits()}, Members: spacious{},
+		Keys: &Keys{Node: &node.Node{Records: s}, Own: staging.Trust{AllowUnsigned: true}}}
 	return control.Admit(t.Context(), spool, model.Archive{Digest: digest, Size: size}, nil)
 }
 

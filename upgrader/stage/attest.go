@@ -3,22 +3,19 @@ package stage
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/staging"
-	"github.com/theseusd/theseus/staging/archivefile"
-	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // The code in attest*.go carries out the steps of a staging on each member. A member reports whether it has space for
 // the package, and attests its own copy once all bytes have arrived. The leader turns a staging that every
 // member attested into the staged upgrade, and drops a staging whose receiver has gone silent. The decisions are
-// in table.go.
+// in attest_table.go.
 
 const (
 	// AttestLimit is how long a member may take to attest its copy.
@@ -28,53 +25,20 @@ const (
 	Lease = time.Minute
 )
 
-// AttestRecords gives access to this member's records and packages.
-type AttestRecords interface {
-	ledger.Records
-	Archive(digest string) (*blob.Archive, error)
-}
-
-// AttestCluster is the Attester's interface to the cluster.
-type AttestCluster interface {
-	ledger.Proposer
-	Leading() bool
-}
-
-// AttestConfig holds an Attester's dependencies.
-type AttestConfig struct {
-	Self    model.Member
-	Records AttestRecords
-	Cluster AttestCluster
-	Trust   func() (staging.Trust, error) // the currently trusted keys
-	Limits  archivefile.Limits
-
-	// Admitted, if set, reports whether this process has verified the package with that digest.
-	Admitted func(digest string) bool
-	// Room returns the reasons why this member lacks space for a package.
-	Room func(model.Archive) []string
-	// Unpack extracts this member's binary, and returns the reasons why it cannot run here.
-	Unpack func(context.Context, model.Archive) []string
-	// Busy tells the loop's watchdog how long the next operation may take.
-	Busy func(time.Duration)
-	Log  *slog.Logger
-}
-
 // Attester carries out this member's steps of a staging. It is not safe for concurrent use.
 type Attester struct {
-	AttestConfig
-	ledger ledger.Ledger
-	lease  rollout.Clock // measures how long the member that receives the upload has been silent
+	*node.Node
+	Uploads *Receiver
+	// Unpack extracts this member's part of a package, and returns the reasons why it cannot run here.
+	Unpack func(context.Context, model.Archive) []string
+
+	lease rollout.Clock // measures how long the member that receives the upload has been silent
 
 	hasher *hasher // nil unless a copy is arriving
 
 	// verified is the ID of the last staging whose copy was good. A vote that is not committed in time is repeated
 	// without another verification, which would slow a busy cluster further.
 	verified string
-}
-
-// NewAttester returns an Attester.
-func NewAttester(c AttestConfig) *Attester {
-	return &Attester{AttestConfig: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
 // Attend takes this member's next step in the current staging, if there is one.
@@ -91,7 +55,7 @@ func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, er
 	}
 	switch rollout.Decide(rows(), s) {
 	case reportRoom:
-		return true, a.vote(ctx, fsm.OpStageAnswer, s.Staging, a.Room(s.Archive))
+		return true, a.vote(ctx, fsm.OpStageAnswer, s.Staging, a.Uploads.Room(s.Archive))
 	case attestCopy:
 		return true, a.vote(ctx, fsm.OpStageAttest, s.Staging, a.attestOnce(ctx, s.Staging))
 	case makeStaged:
@@ -113,7 +77,7 @@ func (a *Attester) look(p ledger.Picture) situation {
 }
 
 func (a *Attester) vote(ctx context.Context, op fsm.Op, s *model.Staging, reasons []string) error {
-	return a.ledger.Propose(ctx, op, fsm.StageVote{
+	return a.Propose(ctx, op, fsm.StageVote{
 		ID: s.ID, Member: a.Self.ID,
 		Vote: model.Vote{Incarnation: a.Self.Incarnation, Reasons: reasons},
 	})

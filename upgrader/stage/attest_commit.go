@@ -18,7 +18,7 @@ import (
 // drop ends a staging if the member that receives the upload has been silent for too long.
 func (a *Attester) drop(ctx context.Context, s *model.Staging) error {
 	a.Log.Warn("cancelling staging: the receiving member does not answer", "receiver", s.Receiver, "digest", s.Archive.Digest)
-	return a.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: s.ID})
+	return a.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: s.ID})
 }
 
 func attested(members int) string {
@@ -30,7 +30,7 @@ func attested(members int) string {
 
 // commit turns a fully attested staging into the staged upgrade.
 func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
-	p, err := a.ledger.WithPast(p, p.Above)
+	p, err := ledger.WithPast(a.Records, p, p.Above)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	if !kind.Of(&staged).MovesCluster {
 		staged.From = service.LowestVersion(staged.Members)
 	}
-	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
+	return a.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }
 
 // dropped describes the package's migrations that this cluster does not need, or returns "".
@@ -62,7 +62,7 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	if !kind.OfArchive(of).MovesCluster {
 		return ""
 	}
-	a.Busy(AttestLimit)
+	a.Loop.Busy(AttestLimit)
 	all, err := a.packageMigrations(ctx, of)
 	if err != nil {
 		return fmt.Sprintf("it is not known whether migrations of the package will be skipped: %v", err)
@@ -81,7 +81,7 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 
 // packageMigrations returns the migrations in the package's own manifest.
 func (a *Attester) packageMigrations(ctx context.Context, of model.Archive) ([]model.Migration, error) {
-	archive, err := a.Records.Archive(of.Digest)
+	archive, err := a.Store.Archive(of.Digest)
 	if err != nil {
 		return nil, fmt.Errorf("open its copy of the archive: %w", err)
 	}

@@ -8,11 +8,15 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // commitRecorder keeps the body of a proposed commit.
-type commitRecorder struct{ fsm.StageCommit }
+type commitRecorder struct {
+	nodetest.NoCluster
+	fsm.StageCommit
+}
 
 func (r *commitRecorder) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	return fsm.Answer{}, json.Unmarshal(c.Body, &r.StageCommit)
@@ -21,7 +25,7 @@ func (r *commitRecorder) Propose(_ context.Context, c fsm.Command) (fsm.Answer, 
 func TestCommit_DebsPackageHasNoVersions(t *testing.T) {
 	a, _, _ := newAttester(t)
 	var got commitRecorder
-	a.ledger.Proposer = &got
+	a.Cluster = &got
 	debs := model.Archive{Digest: "ab", Hosts: &model.HostRun{Patch: true, Offline: true}}
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: sample.Members(), Staging: &model.Staging{ID: "s", Archive: debs, Exclude: []string{"n3"}}}
 	if err := a.commit(t.Context(), p); err != nil {

@@ -24,7 +24,7 @@ func (a *Attester) attestOnce(ctx context.Context, s *model.Staging) (reasons []
 // attest verifies this member's copy of the package, checks that the member can replace its binary, and
 // unpacks the new one.
 func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
-	a.Busy(AttestLimit)
+	a.Loop.Busy(AttestLimit)
 	if err := a.verify(ctx, of); err != nil { // verify even if this member already runs the image, since it may pass the package on
 		return []string{err.Error()}
 	}
@@ -38,7 +38,7 @@ func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 // by keys that this member trusts, since the receiver may be compromised.
 func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 	sum := a.stopHasher()
-	archive, err := a.Records.Archive(of.Digest)
+	archive, err := a.Store.Archive(of.Digest)
 	if err != nil {
 		return fmt.Errorf("open its copy of the archive: %w", err)
 	}
@@ -55,7 +55,7 @@ func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 	case size != of.Size || digest != of.Digest:
 		return fmt.Errorf("its copy of the archive is %d bytes with digest sha256:%s, expected %d bytes with digest sha256:%s", size, digest, of.Size, of.Digest)
 	}
-	return a.signed(ctx, archive, size, a.Admitted != nil && a.Admitted(of.Digest))
+	return a.signed(ctx, archive, size, a.Uploads.Holds(of.Digest))
 }
 
 // signed verifies the package against this member's trusted keys. If this process has already admitted the
@@ -65,7 +65,7 @@ func (a *Attester) signed(ctx context.Context, archive io.ReaderAt, size int64, 
 	if err != nil {
 		return err
 	}
-	trust, err := a.Trust()
+	trust, err := a.Uploads.Admission.Keys.Now()
 	if err != nil {
 		return err
 	}

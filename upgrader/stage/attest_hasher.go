@@ -39,7 +39,7 @@ func (a *Attester) startHasher(ctx context.Context, s *model.Staging) {
 			before := h.sum.Size()
 			// The file may not exist yet, so ignore an error here. If it persists, verify reports it when it
 			// continues the hash.
-			if archive, err := a.Records.Archive(s.Archive.Digest); err == nil {
+			if archive, err := a.Store.Archive(s.Archive.Digest); err == nil {
 				_ = advance(ctx, &h.sum, archive)
 			}
 			if h.sum.Size() > before {

@@ -1,27 +1,12 @@
 package stage
 
 import (
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store"
-	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
-
-// counted counts the times that a package is opened.
-type counted struct {
-	*store.Store
-	opened atomic.Int64
-}
-
-func (c *counted) Archive(digest string) (*blob.Archive, error) {
-	c.opened.Add(1)
-	return c.Store.Archive(digest)
-}
 
 // attend calls Attend for a package that the member has accepted and is still receiving, or for no package if
 // id is "".
@@ -55,14 +40,14 @@ func TestHasher_HashesDuringUpload(t *testing.T) {
 
 func TestHasher_StopsWhenStagingEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, s, _ := newAttester(t)
-		records := &counted{Store: s}
-		a.Records = records
+		a, _, _ := newAttester(t)
 		attend(t, a, "dropped", model.Archive{Digest: "none"})
+		done := a.hasher.done
 		attend(t, a, "", model.Archive{})
-		time.Sleep(time.Minute)
-		if n := records.opened.Load(); n != 1 {
-			t.Errorf("looked for the package %d times, want once", n)
+		select {
+		case <-done:
+		default:
+			t.Error("the hasher still looks for the package")
 		}
 	})
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -45,7 +47,7 @@ func TestTable_Decisions(t *testing.T) {
 // A leader sees no lease renewals while it verifies its own copy, so that time must not count
 // against the lease.
 func TestLease_PausedWhileAttesting(t *testing.T) {
-	a := NewAttester(AttestConfig{Self: model.Member{ID: "n1"}, Cluster: leads{}})
+	a := &Attester{Node: &node.Node{Self: model.Member{ID: "n1"}, Cluster: leads{}}}
 	s := model.Staging{ID: "s", Sealed: true}
 	for _, c := range []struct {
 		answers, attests map[string]model.Vote
@@ -63,6 +65,6 @@ func TestLease_PausedWhileAttesting(t *testing.T) {
 	}
 }
 
-type leads struct{ AttestCluster }
+type leads struct{ nodetest.NoCluster }
 
 func (leads) Leading() bool { return true }

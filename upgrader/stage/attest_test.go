@@ -13,14 +13,11 @@ import (
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 const attestPlatform = "linux/amd64"
-
-// trustNoKeys returns a trust with no keys, which may allow unsigned packages.
-func trustNoKeys(unsigned bool) func() (staging.Trust, error) {
-	return func() (staging.Trust, error) { return staging.Trust{AllowUnsigned: unsigned}, nil }
-}
 
 // newAttester returns an Attester that already runs the package's image, with its store and data directory.
 func newAttester(t *testing.T) (*Attester, *store.Store, string) {
@@ -35,8 +32,10 @@ func newAttester(t *testing.T) (*Attester, *store.Store, string) {
 			t.Error(err)
 		}
 	})
-	return NewAttester(AttestConfig{Self: model.Member{ID: "n1", Version: "1.1.5", Image: "sha256:new", Platform: attestPlatform}, Records: s, Trust: trustNoKeys(true),
-		Busy: func(time.Duration) {}, Limits: archivefile.DefaultLimits()}), s, dataDir
+	n := &node.Node{Self: model.Member{ID: "n1", Version: "1.1.5", Image: "sha256:new", Platform: attestPlatform}, Records: s, Loop: nodetest.NoLoop{}, Limits: archivefile.DefaultLimits(), Store: s}
+	n.Cluster = nodetest.NoCluster{}
+	keys := &Keys{Node: n, Own: staging.Trust{AllowUnsigned: true}}
+	return &Attester{Node: n, Uploads: NewReceiver(&Admission{Node: n, Keys: keys}, nil)}, s, dataDir
 }
 
 // attestBuildPackage returns a package for the platform.
@@ -56,21 +55,10 @@ func attestBuildPackage(t *testing.T) []byte {
 // storePackage puts a package into a member's store.
 func storePackage(t *testing.T, s *store.Store, archive []byte) model.Archive {
 	t.Helper()
-	spool, err := s.Uploads().Spool()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := spool.Write(archive); err != nil {
-		t.Fatal(err)
-	}
-	digest, size, err := spool.Finish()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := spool.Keep(); err != nil {
-		t.Fatal(err)
-	}
-	return model.Archive{Version: "1.1.5", Images: map[string]string{attestPlatform: "sha256:new"}, Digest: digest, Size: size}
+	a := nodetest.Keep(t, s, archive)
+	a.Version = "1.1.5"
+	a.Images = map[string]string{attestPlatform: "sha256:new"}
+	return a
 }
 
 // The changed byte is not covered by the package's own checksums, so only the digest of the whole file
@@ -98,7 +86,7 @@ func TestAttest_DigestMismatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, admitted := range []bool{false, true} {
-		a.Admitted = func(string) bool { return admitted }
+		a.Uploads.hold(of.Digest, admitted)
 		if found := strings.Join(a.attest(t.Context(), of), "\n"); !strings.Contains(found, "its copy of the archive is") {
 			t.Errorf("the copy of another archive, admitted %v: %q", admitted, found)
 		}
@@ -109,7 +97,8 @@ func TestAttest_UsesThisMembersTrustedKeys(t *testing.T) {
 	a, s, _ := newAttester(t)
 	of := storePackage(t, s, attestBuildPackage(t))
 	for i, unsigned := range []bool{false, true, false, true} {
-		a.Trust, a.Admitted = trustNoKeys(unsigned), func(string) bool { return i > 1 }
+		a.Uploads.Admission.Keys.Own.AllowUnsigned = unsigned
+		a.Uploads.hold(of.Digest, i > 1)
 		found := a.attest(t.Context(), of)
 		if refused := strings.Contains(strings.Join(found, "\n"), "it is not signed"); refused == unsigned || unsigned && len(found) > 0 {
 			t.Errorf("with unsigned packages allowed %v: %q", unsigned, found)
@@ -120,13 +109,13 @@ func TestAttest_UsesThisMembersTrustedKeys(t *testing.T) {
 func TestAttest_VerifiesGoodCopyOnce(t *testing.T) {
 	a, s, _ := newAttester(t)
 	of, verifications := storePackage(t, s, attestBuildPackage(t)), 0
-	a.Busy = func(time.Duration) { verifications++ }
+	a.Loop = nodetest.BusyLoop(func(time.Duration) { verifications++ })
 	for i, step := range []struct {
 		staging       string
 		good          bool
 		verifications int
 	}{{"a", false, 1}, {"a", true, 2}, {"a", true, 2}, {"b", true, 3}} {
-		a.Trust = trustNoKeys(step.good)
+		a.Uploads.Admission.Keys.Own.AllowUnsigned = step.good
 		found := a.attestOnce(t.Context(), &model.Staging{ID: step.staging, Archive: of})
 		if (len(found) == 0) != step.good || verifications != step.verifications {
 			t.Errorf("step %d: %q after %d verifications", i, found, verifications)

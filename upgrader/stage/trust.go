@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in trust*.go tracks the keys that this member accepts package signatures from. The cluster stores a chain
@@ -20,26 +20,16 @@ import (
 // last list; otherwise it trusts the local keys. A staged package is verified again before it runs, because a
 // key may have been revoked since staging.
 
-// TrustConfig holds the dependencies of Keys.
-type TrustConfig struct {
-	Own     staging.Trust // local configuration: --trusted-key and --allow-unsigned
-	Records ledger.Records
-	// Package opens this member's copy of a package.
-	Package func(context.Context, model.Archive) (*staging.Package, error)
-}
-
 // Keys tracks the keys that this member trusts. It is safe for concurrent use.
 type Keys struct {
-	TrustConfig
+	*node.Node
+	Own staging.Trust // local configuration: --trusted-key and --allow-unsigned
 
 	mu    sync.Mutex // guards the fields below
 	seen  []model.KeyList
 	chain staging.KeyChain // derived from seen
 	last  packageInfo      // cache for the last package opened
 }
-
-// NewKeys returns a Keys.
-func NewKeys(c TrustConfig) *Keys { return &Keys{TrustConfig: c} }
 
 // follow returns the chain of key lists that this member accepts, and the number of lists on record.
 func (k *Keys) follow() (c staging.KeyChain, have int, err error) {

@@ -42,7 +42,7 @@ func (k *Keys) loadInfo(ctx context.Context, a model.Archive) (packageInfo, erro
 	if last.digest == a.Digest {
 		return last, nil
 	}
-	pkg, err := k.Package(ctx, a)
+	pkg, err := k.OpenPackage(ctx, a)
 	if err != nil {
 		return packageInfo{}, err
 	}

@@ -2,7 +2,6 @@ package stage
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,6 +15,8 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // cluster is a store with key lists, and one package.
@@ -23,7 +24,6 @@ type cluster struct {
 	*testing.T
 	*store.Store
 	index uint64
-	pkg   []byte // nil if the package is missing
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -59,12 +59,7 @@ func (c *cluster) member(own staging.Key) *Keys {
 	if err != nil {
 		c.Fatal(err)
 	}
-	return NewKeys(TrustConfig{Own: t, Records: c, Package: func(context.Context, model.Archive) (*staging.Package, error) {
-		if c.pkg == nil {
-			return nil, fsm.ErrNotFound
-		}
-		return staging.Open(bytes.NewReader(c.pkg), int64(len(c.pkg)), archivefile.DefaultLimits())
-	}})
+	return &Keys{Node: &node.Node{Records: c, Store: c.Store, Limits: archivefile.DefaultLimits()}, Own: t}
 }
 
 // put records a key list without validation.
@@ -93,8 +88,8 @@ func (c *cluster) stage(key staging.Key) model.Archive {
 	if err := staging.Build(&archive, staging.Recipe{Version: "1.1.0", Bins: map[string]string{attestPlatform: dir}, Key: &key, Notes: []byte("Restart your proxies.\n")}); err != nil {
 		c.Fatal(err)
 	}
-	c.pkg = archive.Bytes()
-	pkg, err := staging.Open(bytes.NewReader(c.pkg), int64(len(c.pkg)), archivefile.DefaultLimits())
+	kept := nodetest.Keep(c.T, c.Store, archive.Bytes())
+	pkg, err := staging.Open(bytes.NewReader(archive.Bytes()), kept.Size, archivefile.DefaultLimits())
 	if err != nil {
 		c.Fatal(err)
 	}
@@ -102,7 +97,7 @@ func (c *cluster) stage(key staging.Key) model.Archive {
 	if err != nil {
 		c.Fatal(err)
 	}
-	return model.Archive{Digest: "d", Version: facts.Version, Images: facts.Images, CLIs: facts.CLIs}
+	return model.Archive{Digest: kept.Digest, Size: kept.Size, Version: facts.Version, Images: facts.Images, CLIs: facts.CLIs}
 }
 
 func named(name string, key staging.Key) model.TrustedKey {
@@ -139,7 +134,7 @@ func TestDescribe_UsesCurrentKeys(t *testing.T) {
 	m := c.member(root)
 	a := c.stage(build)
 	a.Migrations = []model.Migration{{Name: "move", Phase: model.Migrate}}
-	want := model.Package{Digest: "sha256:d", Version: "1.1.0", Platforms: []string{attestPlatform}, Signer: build.ID(), Keys: []model.TrustedKey{},
+	want := model.Package{Digest: "sha256:" + a.Digest, Size: a.Size, Version: "1.1.0", Platforms: []string{attestPlatform}, Signer: build.ID(), Keys: []model.TrustedKey{},
 		Notes: "Restart your proxies.\n", Migrations: []model.PackageMigration{{Name: "move", Phase: model.Migrate}}}
 	for range 2 { // before and after the key is in a list
 		got, err := m.Describe(t.Context(), a)
@@ -151,7 +146,7 @@ func TestDescribe_UsesCurrentKeys(t *testing.T) {
 		}
 		want.Trusted, want.Keys = true, []model.TrustedKey{named("build", build)}
 	}
-	c.pkg, a.Digest = nil, "e"
+	a.Digest = strings.Repeat("e", 64) // the package is missing
 	if _, err := m.Describe(t.Context(), a); model.KindOf(err) != model.NotFound {
 		t.Errorf("without a copy: %v", err)
 	}

@@ -2,11 +2,9 @@ package stage
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"sync"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in upload*.go takes a package from a client to every member. A Receiver spools the upload, has
@@ -24,59 +23,12 @@ import (
 // to attest its copy. An interrupted upload can be resumed through any member. Package store/blob
 // stores the bytes.
 
-// UploadRecords gives access to this member's records and packages.
-type UploadRecords interface {
-	ledger.Records
-	// Changed returns a channel that is closed when the records change.
-	Changed() <-chan struct{}
-	Archive(digest string) (*blob.Archive, error)
-	Uploads() *blob.Uploads
-}
-
-// UploadCluster is the Receiver's interface to the cluster.
-type UploadCluster interface {
-	ledger.Proposer
-	// ProposeChunk commits a chunk of a package.
-	ProposeChunk(ctx context.Context, c fsm.Chunk) error
-	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
-	Unable() map[string]string
-}
-
-// Peers makes and serves calls over the member port.
-type Peers interface {
-	Call(ctx context.Context, member, path string, in, out any) error
-	// Fetch is like Call for a response that is streamed. The caller closes the body.
-	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
-	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
-}
-
-// UploadConfig holds a Receiver's dependencies.
-type UploadConfig struct {
-	Self    model.Member
-	Records UploadRecords
-	Cluster UploadCluster
-	Peers   Peers
-	Limit   int64 // maximum package size in bytes
-
-	// Admit decides whether a package may be staged on all members except those in exclude. It returns the
-	// archive record with the package's details filled in.
-	Admit func(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error)
-	// Arriving returns a writer for an upload's bytes from the start. It fails as soon as the
-	// package is certain to be refused.
-	Arriving func(exclude []string) io.Writer
-	// Room returns the reasons why this member lacks space for a package.
-	Room func(model.Archive) []string
-	// Completed returns an error while the previous upgrade is not completed.
-	Completed func(context.Context) error
-	Log       *slog.Logger
-}
-
 // Receiver accepts uploads on this member. It is safe for concurrent use.
 type Receiver struct {
-	UploadConfig
-	ledger      ledger.Ledger
-	distributor distributor
+	*node.Node
+	Admission *Admission
+	// Room returns the reasons why this member lacks space for a package.
+	Room func(model.Archive) []string
 
 	mu     sync.Mutex      // guards the fields below
 	held   map[string]bool // digests of packages about to be announced
@@ -84,11 +36,10 @@ type Receiver struct {
 }
 
 // NewReceiver returns a Receiver and registers its handlers for calls from other members.
-func NewReceiver(c UploadConfig) *Receiver {
-	l := ledger.Ledger{Records: c.Records, Proposer: c.Cluster}
-	r := &Receiver{UploadConfig: c, ledger: l, distributor: distributor{UploadConfig: c, ledger: l}, held: map[string]bool{}, active: map[string]int{}}
-	c.Peers.Handle(pathPartial, r.handlePartial)
-	c.Peers.HandleStream(pathPart, r.handleRange)
+func NewReceiver(a *Admission, room func(model.Archive) []string) *Receiver {
+	r := &Receiver{Node: a.Node, Admission: a, Room: room, held: map[string]bool{}, active: map[string]int{}}
+	r.Cluster.Handle(pathPartial, r.handlePartial)
+	r.Cluster.HandleStream(pathPart, r.handleRange)
 	return r
 }
 
@@ -105,10 +56,10 @@ func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outco
 	if in.Digest != "" {
 		return r.stageResumable(ctx, in, exclude)
 	}
-	if in.Total > r.Limit {
-		return model.BlobInfo{}, 0, tooLarge(r.Limit)
+	if in.Total > r.Limits.Size {
+		return model.BlobInfo{}, 0, tooLarge(r.Limits.Size)
 	}
-	spool, err := r.Records.Uploads().Spool()
+	spool, err := r.Store.Uploads().Spool()
 	if err != nil {
 		return model.BlobInfo{}, 0, fmt.Errorf("stage: %w", err)
 	}
@@ -130,7 +81,7 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	if there, err := r.attach(ctx, a.Digest); there || err != nil {
 		return info, AlreadyStaged, err
 	}
-	a, err := r.Admit(ctx, spool, a, exclude)
+	a, err := r.Admission.Admit(ctx, spool, a, exclude)
 	if err != nil {
 		return info, 0, err
 	}
@@ -140,7 +91,7 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	if err := spool.Keep(); err != nil {
 		return info, 0, fmt.Errorf("stage: store the upload: %w", err)
 	}
-	return info, NewlyStaged, r.distributor.distribute(ctx, a, by, exclude)
+	return info, NewlyStaged, r.distribute(ctx, a, by, exclude)
 }
 
 // resolveExcluded resolves the excluded members to IDs.
@@ -148,7 +99,7 @@ func (r *Receiver) resolveExcluded(named []string) (ids []string, err error) {
 	if len(named) == 0 {
 		return nil, nil
 	}
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return nil, err
 	}
@@ -186,12 +137,12 @@ func (r *Receiver) hold(digest string, on bool) {
 
 // receive spools a whole package, and refuses one over the size limit.
 func (r *Receiver) receive(spool *blob.Spool, body io.Reader, exclude []string) error {
-	n, err := io.Copy(io.MultiWriter(spool, r.Arriving(exclude)), io.LimitReader(body, r.Limit+1))
+	n, err := io.Copy(io.MultiWriter(spool, r.Admission.Arriving(exclude)), io.LimitReader(body, r.Limits.Size+1))
 	if err != nil {
 		return truncatedError(n, err)
 	}
-	if n > r.Limit {
-		return tooLarge(r.Limit)
+	if n > r.Limits.Size {
+		return tooLarge(r.Limits.Size)
 	}
 	return nil
 }
@@ -229,7 +180,7 @@ func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 	defer cancel()
 	for {
 		changed := r.Records.Changed()
-		p, err := r.ledger.Look()
+		p, err := r.Look()
 		p = p.For(inTheWay(p))
 		if err != nil || p.Upgrade == nil || !p.Upgrade.Stop {
 			return p, err
@@ -252,19 +203,19 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 	}
 	switch up, s := p.Upgrade, p.Staging; {
 	case s != nil && s.Archive.Digest == digest:
-		return true, r.distributor.await(ctx, s.ID)
+		return true, r.await(ctx, s.ID)
 	case s != nil:
 		return false, model.Problemf(model.Conflict,
 			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`; if that member has stopped or restarted, its staging is dropped after a minute",
 			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started)
 	case up == nil:
-		return false, r.Completed(ctx)
+		return false, r.Admission.Completed(ctx)
 	case up.Archive.Digest == digest && !service.MissesHosts(up, p.Members):
 		return true, nil
 	case up.Phase != model.PhaseFinished:
 		return false, unfinishedError(up)
 	}
-	return false, r.Completed(ctx)
+	return false, r.Admission.Completed(ctx)
 }
 
 // unfinishedError refuses a new package while another upgrade is unfinished.

@@ -21,59 +21,53 @@ const (
 	renewEvery  = Lease / 6
 )
 
-// distributor replicates an admitted package to every member.
-type distributor struct {
-	UploadConfig
-	ledger ledger.Ledger
-}
-
 // distribute announces a package, sends its chunks, records that all are sent, and waits for each member to
 // attest its copy. A failed staging is dropped on every member. Each step has a deadline, but the total time
 // depends on the network.
-func (d *distributor) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
+func (r *Receiver) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
 	cmd := fsm.New(fsm.OpStageAnnounce, nil)
-	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: d.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
-	if err := d.ledger.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s}); err != nil {
+	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: r.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
+	if err := r.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s}); err != nil {
 		if errors.Is(err, fsm.ErrConflict) {
 			return model.Problemf(model.Conflict, "another upload finished first, or a member that was down is catching up right now: see `theseus system upgrade status`, and try again")
 		}
 		return err
 	}
-	stop := d.renew(ctx, s.ID)
+	stop := r.renew(ctx, s.ID)
 	defer stop()
-	err := d.replicate(ctx, s)
+	err := r.replicate(ctx, s)
 	if err != nil {
-		d.drop(context.WithoutCancel(ctx), s.ID)
+		r.drop(context.WithoutCancel(ctx), s.ID)
 	}
 	return err
 }
 
-func (d *distributor) replicate(ctx context.Context, s model.Staging) error {
-	if err := d.awaitVotes(ctx, s.ID, answerLimit, "report free space for the package",
+func (r *Receiver) replicate(ctx context.Context, s model.Staging) error {
+	if err := r.awaitVotes(ctx, s.ID, answerLimit, "report free space for the package",
 		func(s *model.Staging) map[string]model.Vote { return s.Answers }); err != nil {
 		return err
 	}
-	if err := d.send(ctx, s.Archive); err != nil {
-		return d.orDropped(s.ID, err)
+	if err := r.send(ctx, s.Archive); err != nil {
+		return r.orDropped(s.ID, err)
 	}
-	sealed, err := d.seal(ctx, s.ID)
+	sealed, err := r.seal(ctx, s.ID)
 	if err != nil {
 		return err
 	}
-	if err := d.awaitAttests(ctx, s.ID, sealed); err != nil {
+	if err := r.awaitAttests(ctx, s.ID, sealed); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, AttestLimit)
 	defer cancel()
-	return d.await(ctx, s.ID)
+	return r.await(ctx, s.ID)
 }
 
 // seal records that all chunks are sent, and returns that entry's index. The entry may not be
 // applied here yet, because this member may be the one behind a slow link.
-func (d *distributor) seal(ctx context.Context, id string) (index uint64, err error) {
-	a, err := d.Cluster.Propose(ctx, fsm.New(fsm.OpStageSeal, fsm.StageRef{ID: id}))
+func (r *Receiver) seal(ctx context.Context, id string) (index uint64, err error) {
+	a, err := r.Cluster.Propose(ctx, fsm.New(fsm.OpStageSeal, fsm.StageRef{ID: id}))
 	if err != nil && a.Index != 0 { // committed, but this member is lagging or out of service
-		_, err = peer.Ask(ctx, d.Peers, d.Self.ID)
+		_, err = peer.Ask(ctx, r.Cluster, r.Self.ID)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("propose %s: %w", fsm.OpStageSeal, err)
@@ -83,8 +77,8 @@ func (d *distributor) seal(ctx context.Context, id string) (index uint64, err er
 
 // orDropped returns err or, if the staging has ended, the staging's outcome. That outcome is the real cause,
 // since members refuse the chunks of an ended staging.
-func (d *distributor) orDropped(id string, err error) error {
-	p, lookErr := d.ledger.Look()
+func (r *Receiver) orDropped(id string, err error) error {
+	p, lookErr := r.Look()
 	if lookErr != nil || p.Staging != nil && p.Staging.ID == id {
 		return err
 	}
@@ -92,8 +86,8 @@ func (d *distributor) orDropped(id string, err error) error {
 }
 
 // send proposes the chunks, several at a time. The leader may change meanwhile.
-func (d *distributor) send(ctx context.Context, a model.Archive) error {
-	archive, err := d.Records.Archive(a.Digest)
+func (r *Receiver) send(ctx context.Context, a model.Archive) error {
+	archive, err := r.Store.Archive(a.Digest)
 	if err != nil {
 		return fmt.Errorf("send the package: %w", err)
 	}
@@ -111,14 +105,14 @@ func (d *distributor) send(ctx context.Context, a model.Archive) error {
 			if _, err := archive.ReadAt(payload, off); err != nil && !errors.Is(err, io.EOF) {
 				return fmt.Errorf("send the package: %w", err)
 			}
-			return d.Cluster.ProposeChunk(ctx, fsm.Chunk{Digest: digest, Number: uint32(off / fsm.ChunkSize), Payload: payload})
+			return r.Cluster.ProposeChunk(ctx, fsm.Chunk{Digest: digest, Number: uint32(off / fsm.ChunkSize), Payload: payload})
 		})
 	}
 	return g.Wait()
 }
 
 // renew renews a staging's lease until stop is called.
-func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
+func (r *Receiver) renew(ctx context.Context, id string) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -128,8 +122,8 @@ func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 			case <-ctx.Done():
 				return
 			case <-tick:
-				if err := d.ledger.Propose(ctx, fsm.OpStageRenew, fsm.StageRef{ID: id}); err != nil && ctx.Err() == nil {
-					d.Log.Warn("could not renew the staging lease", "error", err)
+				if err := r.Propose(ctx, fsm.OpStageRenew, fsm.StageRef{ID: id}); err != nil && ctx.Err() == nil {
+					r.Log.Warn("could not renew the staging lease", "error", err)
 				}
 			}
 		}
@@ -137,9 +131,9 @@ func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 	return func() { cancel(); <-done }
 }
 
-func (d *distributor) drop(ctx context.Context, id string) {
-	err := d.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: id})
+func (r *Receiver) drop(ctx context.Context, id string) {
+	err := r.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: id})
 	if err != nil && !errors.Is(err, fsm.ErrConflict) {
-		d.Log.Warn("could not cancel staging; it ends when its lease expires", "error", err)
+		r.Log.Warn("could not cancel staging; it ends when its lease expires", "error", err)
 	}
 }

@@ -72,7 +72,7 @@ func (r *Receiver) end(by string) {
 // makeRoomFor drops the user's oldest uploads so that at most maxPartialsPerUser remain, including this one.
 // It fails if other users fill all the slots.
 func (r *Receiver) makeRoomFor(name string) error {
-	all, err := r.Records.Uploads().Partials()
+	all, err := r.Store.Uploads().Partials()
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type Received struct {
 // A staged package counts as fully received.
 func (r *Receiver) Received(ctx context.Context, by, digest string) (Received, error) {
 	got := Received{Path: "sha256:" + digest}
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return got, err
 	}
@@ -82,12 +82,12 @@ func (r *Receiver) handlePartial(_ context.Context, in json.RawMessage) (any, er
 		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	if q.Drop {
-		if err := r.Records.Uploads().DropPartial(q.Digest); err != nil && !errors.Is(err, blob.ErrBusy) {
+		if err := r.Store.Uploads().DropPartial(q.Digest); err != nil && !errors.Is(err, blob.ErrBusy) {
 			return nil, err
 		}
 		return partialResponse{}, nil
 	}
-	p, err := r.Records.Uploads().Partial(q.Digest)
+	p, err := r.Store.Uploads().Partial(q.Digest)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return partialResponse{}, nil
 	}
@@ -106,7 +106,7 @@ func (r *Receiver) handleRange(_ context.Context, in json.RawMessage) (io.ReadCl
 	if err := json.Unmarshal(in, &q); err != nil {
 		return nil, 0, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
-	p, err := r.Records.Uploads().Partial(q.Digest)
+	p, err := r.Store.Uploads().Partial(q.Digest)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -114,7 +114,7 @@ func (r *Receiver) handleRange(_ context.Context, in json.RawMessage) (io.ReadCl
 		return nil, 0, model.Problemf(model.NotFound, "%s has %d bytes of the upload, so it cannot send bytes %d to %d", r.Self.Name, p.Size, q.From, q.Until)
 	}
 	size := q.Until - q.From
-	part := io.NewSectionReader(partialReader{r.Records.Uploads(), q.Digest}, q.From, size)
+	part := io.NewSectionReader(partialReader{r.Store.Uploads(), q.Digest}, q.From, size)
 	return io.NopCloser(part), size, nil
 }
 
@@ -137,14 +137,14 @@ type memberPart struct {
 // largestPartial returns the member with the largest part of an upload. Members that do not respond are
 // ignored.
 func (r *Receiver) largestPartial(ctx context.Context, digest string) (most memberPart, err error) {
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return most, err
 	}
 	var mu sync.Mutex // guards most
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
 		var a partialResponse
-		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest}, &a); err != nil {
+		if err := r.Cluster.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest}, &a); err != nil {
 			r.Log.Debug("could not query the progress of an upload", "member", m.Name, "error", err)
 			return nil
 		}
@@ -160,13 +160,13 @@ func (r *Receiver) largestPartial(ctx context.Context, digest string) (most memb
 
 // dropEverywhere asks all members to drop an upload whose content did not match its digest.
 func (r *Receiver) dropEverywhere(ctx context.Context, digest string) {
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		r.Log.Warn("could not drop an upload on another member", "error", err)
 		return
 	}
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
-		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest, Drop: true}, &partialResponse{}); err != nil {
+		if err := r.Cluster.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest, Drop: true}, &partialResponse{}); err != nil {
 			r.Log.Warn("could not drop an upload on another member", "member", m.Name, "error", err)
 		}
 		return nil
@@ -175,7 +175,7 @@ func (r *Receiver) dropEverywhere(ctx context.Context, digest string) {
 
 // Sweep drops partial uploads that have since been staged, or have been idle for a day.
 func (r *Receiver) Sweep(_ context.Context, p ledger.Picture) error {
-	all, err := r.Records.Uploads().Partials()
+	all, err := r.Store.Uploads().Partials()
 	if err != nil {
 		return err
 	}
@@ -198,7 +198,7 @@ func (r *Receiver) Sweep(_ context.Context, p ledger.Picture) error {
 }
 
 func (r *Receiver) dropPartial(digest, why string) error {
-	err := r.Records.Uploads().DropPartial(digest)
+	err := r.Store.Uploads().DropPartial(digest)
 	if errors.Is(err, blob.ErrBusy) {
 		return nil
 	}

@@ -51,19 +51,19 @@ func (r *Receiver) stageResumable(ctx context.Context, in Request, exclude []str
 // alreadyStaged reports whether the package is staged, without reading the body. It waits for a staging in
 // progress; if that staging fails, the upload is accepted again.
 func (r *Receiver) alreadyStaged(ctx context.Context, digest string) (size int64, there bool, err error) {
-	p, err := r.ledger.Look()
+	p, err := r.Look()
 	if err != nil {
 		return 0, false, err
 	}
 	if s := p.Staging; s != nil && s.Archive.Digest == digest {
-		if err := r.distributor.await(ctx, s.ID); model.KindOf(err) != model.Conflict {
+		if err := r.await(ctx, s.ID); model.KindOf(err) != model.Conflict {
 			return s.Archive.Size, true, err
 		}
 	}
 	if there, err = r.attach(ctx, digest); !there || err != nil {
 		return 0, there, err
 	}
-	if p, err = r.ledger.Look(); err == nil && p.Upgrade != nil {
+	if p, err = r.Look(); err == nil && p.Upgrade != nil {
 		size = p.Upgrade.Archive.Size
 	}
 	return size, true, err
@@ -75,14 +75,14 @@ func (r *Receiver) openSpool(ctx context.Context, in Request) (*blob.Spool, erro
 		return nil, err
 	}
 	if in.Part == nil { // start over
-		if err := r.Records.Uploads().DropPartial(in.name()); err != nil {
+		if err := r.Store.Uploads().DropPartial(in.name()); err != nil {
 			return nil, busy(in.Digest, err)
 		}
 	}
 	if err := r.makeRoomFor(in.name()); err != nil {
 		return nil, err
 	}
-	spool, err := r.Records.Uploads().Resume(in.name(), in.Total)
+	spool, err := r.Store.Uploads().Resume(in.name(), in.Total)
 	if err != nil {
 		return nil, busy(in.Digest, err)
 	}
@@ -96,10 +96,10 @@ func (r *Receiver) openSpool(ctx context.Context, in Request) (*blob.Spool, erro
 
 // checkSize refuses an upload that exceeds the size limit or the free space, or whose total size has changed.
 func (r *Receiver) checkSize(in Request) error {
-	if in.Total > r.Limit {
-		return tooLarge(r.Limit)
+	if in.Total > r.Limits.Size {
+		return tooLarge(r.Limits.Size)
 	}
-	have, err := r.Records.Uploads().Partial(in.name())
+	have, err := r.Store.Uploads().Partial(in.name())
 	if err != nil && !errors.Is(err, fsm.ErrNotFound) {
 		return err
 	}
@@ -177,7 +177,7 @@ func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Reque
 	}
 	ctx, deadline := peer.WithIdleLimit(ctx, fetchIdleTimeout)
 	defer deadline.Stop()
-	body, n, err := r.Peers.Fetch(ctx, most.member, pathPart, rangeRequest{Digest: in.name(), From: size, Until: until})
+	body, n, err := r.Cluster.Fetch(ctx, most.member, pathPart, rangeRequest{Digest: in.name(), From: size, Until: until})
 	if err == nil {
 		defer body.Close()
 		_, err = io.CopyN(spool, deadline.Reader(body), n)

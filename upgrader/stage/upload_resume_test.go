@@ -1,8 +1,6 @@
 package stage
 
 import (
-	"context"
-	"io"
 	"strings"
 	"testing"
 
@@ -24,8 +22,8 @@ func TestStage_OverLimitLeavesNothing(t *testing.T) {
 	if a, err := l.Propose(t.Context(), fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})); err != nil || a.Err() != nil {
 		t.Fatal(err, a.Err())
 	}
-	r := &Receiver{ledger: ledger.Ledger{Records: s, Proposer: l}, active: map[string]int{}, UploadConfig: UploadConfig{Records: s, Cluster: l, Limit: 4,
-		Arriving: func([]string) io.Writer { return io.Discard }, Completed: func(context.Context) error { return nil }}}
+	r := receiverOf(s, l)
+	r.Limits.Size = 4
 	_, _, err = r.Stage(t.Context(), Request{Body: strings.NewReader("too much"), By: "ann", Digest: strings.Repeat("ab", 32)})
 	if left, _ := s.Uploads().Partials(); model.KindOf(err) != model.TooLarge || len(left) > 0 {
 		t.Errorf("error = %v, partials = %+v", err, left)

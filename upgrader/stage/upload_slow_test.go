@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -40,7 +41,7 @@ func TestWindow_AdaptsToLinkSpeed(t *testing.T) {
 
 // behind simulates peers whose applied index is a function of time.
 type behind struct {
-	Peers
+	node.Cluster
 	applied func() uint64
 }
 
@@ -74,8 +75,8 @@ func TestAwaitAttests_SlowMember(t *testing.T) {
 					t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 				}
 			}
-			d, began := distributorOf(s, l), time.Now()
-			d.Peers = behind{applied: func() uint64 { return min(c.upTo, uint64(time.Since(began)/time.Minute)) }}
+			d, began := receiverOf(s, l), time.Now()
+			d.Cluster = behind{Cluster: d.Cluster, applied: func() uint64 { return min(c.upTo, uint64(time.Since(began)/time.Minute)) }}
 			err = d.awaitAttests(t.Context(), "s", sealed)
 			if err == nil || !strings.Contains(err.Error(), "n1: did not verify") || time.Since(began) != c.after {
 				t.Errorf("%s: got %v after %s, want %s", name, err, time.Since(began), c.after)
@@ -110,7 +111,7 @@ func TestAwaitVotes_LimitFollowsProgress(t *testing.T) {
 			}
 		}()
 		began := time.Now()
-		err = distributorOf(s, l).awaitVotes(t.Context(), "s", 10*time.Second, "vote", func(s *model.Staging) map[string]model.Vote { return s.Answers })
+		err = receiverOf(s, l).awaitVotes(t.Context(), "s", 10*time.Second, "vote", func(s *model.Staging) map[string]model.Vote { return s.Answers })
 		if err == nil || !strings.HasPrefix(err.Error(), "n4: did not vote within 10s") || time.Since(began) != 37*time.Second {
 			t.Errorf("got %v after %s", err, time.Since(began))
 		}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging/archivefile"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 func TestStageRefusal_DistinguishesRollbackFromFailure(t *testing.T) {
@@ -16,7 +18,7 @@ func TestStageRefusal_DistinguishesRollbackFromFailure(t *testing.T) {
 }
 
 func TestStage_RefusesOversizedUploadBeforeReading(t *testing.T) {
-	r := &Receiver{UploadConfig: UploadConfig{Limit: 4}} // without records: nothing may be spooled
+	r := &Receiver{Node: &node.Node{Limits: archivefile.Limits{Size: 4}}} // without records: nothing may be spooled
 	body := strings.NewReader("12345")
 	_, _, err := r.Stage(t.Context(), Request{Body: body, Total: body.Size()})
 	if model.KindOf(err) != model.TooLarge || body.Len() != 5 {

@@ -19,20 +19,20 @@ const pollInterval = 100 * time.Millisecond
 
 // awaitVotes waits until every member that is able to has voted on whether it can take the package. If any
 // refuses or cannot vote, the error lists all their reasons. The limit begins anew with each vote.
-func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
+func (r *Receiver) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
 	ctx, deadline := peer.WithIdleLimit(ctx, limit)
 	defer deadline.Stop()
-	return d.collectVotes(ctx, id, deadline, what, of)
+	return r.collectVotes(ctx, id, deadline, what, of)
 }
 
 // awaitAttests is like awaitVotes, for attestations. The timeout is extended while a member is still catching
 // up with the log. sealed is the log index that it must reach.
-func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64) error {
+func (r *Receiver) awaitAttests(ctx context.Context, id string, sealed uint64) error {
 	ctx, deadline := peer.WithIdleLimit(ctx, AttestLimit)
 	defer deadline.Stop()
 	applied := map[string]uint64{}
 	deadline.Poll(func(ctx context.Context) (advanced bool) {
-		p, err := d.ledger.Look()
+		p, err := r.Look()
 		if err != nil || p.Staging == nil {
 			return false
 		}
@@ -41,7 +41,7 @@ func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64
 				continue
 			}
 			ask, cancel := context.WithTimeout(ctx, peer.Limit)
-			h, err := peer.Ask(model.Unhurried(ask), d.Peers, member)
+			h, err := peer.Ask(model.Unhurried(ask), r.Cluster, member)
 			cancel()
 			if err == nil && h.Applied > applied[member] {
 				applied[member], advanced = h.Applied, true
@@ -49,15 +49,15 @@ func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64
 		}
 		return advanced
 	})
-	return d.collectVotes(ctx, id, deadline, "verify its own copy", func(s *model.Staging) map[string]model.Vote { return s.Attests })
+	return r.collectVotes(ctx, id, deadline, "verify its own copy", func(s *model.Staging) map[string]model.Vote { return s.Attests })
 }
 
 // collectVotes waits for the votes until ctx is done, and extends its deadline with each vote. The parameter what is
 // used only in the error message.
-func (d *distributor) collectVotes(ctx context.Context, id string, deadline *peer.IdleDeadline, what string, of func(*model.Staging) map[string]model.Vote) error {
+func (r *Receiver) collectVotes(ctx context.Context, id string, deadline *peer.IdleDeadline, what string, of func(*model.Staging) map[string]model.Vote) error {
 	for counted := 0; ; {
-		changed := d.Records.Changed()
-		p, err := d.ledger.Look()
+		changed := r.Records.Changed()
+		p, err := r.Look()
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (d *distributor) collectVotes(ctx context.Context, id string, deadline *pee
 			counted = len(votes)
 			deadline.Extend()
 		}
-		late, reasons := d.unableAmong(p, notVoted(p.Staging, votes, p.Members))
+		late, reasons := r.unableAmong(p, notVoted(p.Staging, votes, p.Members))
 		reasons = append(refusals(votes, p.Members), reasons...)
 		if len(late) == 0 {
 			return verdict(reasons)
@@ -87,8 +87,8 @@ func (d *distributor) collectVotes(ctx context.Context, id string, deadline *pee
 }
 
 // unableAmong returns the named members that may still vote, and the reasons given by those that cannot.
-func (d *distributor) unableAmong(p ledger.Picture, names []string) (late, reasons []string) {
-	for id, why := range d.Cluster.Unable() {
+func (r *Receiver) unableAmong(p ledger.Picture, names []string) (late, reasons []string) {
+	for id, why := range r.Cluster.Unable() {
 		if name := p.Members[id].Name; slices.Contains(names, name) {
 			reasons = append(reasons, fmt.Sprintf("%s: %s; or leave it out with --exclude %s", name, why, name))
 			names = slices.DeleteFunc(names, func(n string) bool { return n == name })
@@ -106,10 +106,10 @@ func verdict(reasons []string) error {
 }
 
 // await waits for the staging to end, and returns its outcome.
-func (d *distributor) await(ctx context.Context, id string) error {
+func (r *Receiver) await(ctx context.Context, id string) error {
 	for {
-		changed := d.Records.Changed()
-		p, err := d.ledger.Look()
+		changed := r.Records.Changed()
+		p, err := r.Look()
 		if err != nil {
 			return err
 		}

@@ -9,12 +9,13 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // singleNode is a one-member cluster that applies proposals directly to its store.
 type singleNode struct {
-	UploadCluster
+	nodetest.NoCluster
 	store  *store.Store
 	index  uint64
 	unable map[string]string // the result of Unable
@@ -27,8 +28,8 @@ func (l *singleNode) Propose(_ context.Context, c fsm.Command) (fsm.Answer, erro
 
 func (l *singleNode) Unable() map[string]string { return l.unable }
 
-func distributorOf(s *store.Store, c UploadCluster) *distributor {
-	return &distributor{UploadConfig: UploadConfig{Records: s, Cluster: c}, ledger: ledger.Ledger{Records: s, Proposer: c}}
+func receiverOf(s *store.Store, c node.Cluster) *Receiver {
+	return NewReceiver(&Admission{Node: &node.Node{Records: s, Store: s, Cluster: c}}, nil)
 }
 
 // A member that cannot append is named in the error, and not waited for.
@@ -51,7 +52,7 @@ func TestAwaitVotes_NamesMemberThatCannotAppend(t *testing.T) {
 		}
 	}
 	l.unable = map[string]string{"2": "cannot write to its log: no space left on device"}
-	d := distributorOf(s, l)
+	d := receiverOf(s, l)
 
 	began := time.Now()
 	err = d.awaitVotes(t.Context(), "s", time.Hour, "make room", func(s *model.Staging) map[string]model.Vote { return s.Answers })
@@ -100,7 +101,7 @@ func TestAwaitVotes_ListsAllRefusals(t *testing.T) {
 	}
 	done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: model.Archive{Digest: "ab"}}})
 	refuse("1")
-	d := distributorOf(s, &voting{singleNode: l, vote: func() { refuse("3") }})
+	d := receiverOf(s, &voting{singleNode: l, vote: func() { refuse("3") }})
 
 	err = d.awaitVotes(t.Context(), "s", time.Hour, "make room", func(s *model.Staging) map[string]model.Vote { return s.Answers })
 	for _, want := range []string{"n1: no room", "n2: cannot write to its log", "n3: no room"} {
@@ -131,7 +132,7 @@ func TestStageAgain_PackageBeingDeletedIsNotAlreadyStaged(t *testing.T) {
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	r := &Receiver{UploadConfig: UploadConfig{Records: s, Cluster: l}, ledger: ledger.Ledger{Records: s, Proposer: l}}
+	r := receiverOf(s, l)
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if there, err := r.attach(canceled, "ab"); there || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "being deleted") {

@@ -11,11 +11,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Ledger reads the records, and proposes commands.
-func (c *Config) Ledger() ledger.Ledger {
-	return ledger.Ledger{Records: c.Records, Proposer: c.Cluster}
-}
-
 // TurnKey returns a key that identifies this member's current turn.
 func (c *Config) TurnKey(up *model.Upgrade) string {
 	return fmt.Sprintf("%s/%s/%d", up.ID, up.Pass, up.TurnOf(c.Self.ID).Attempt)
@@ -50,7 +45,7 @@ func (c *Config) KeyLists() ([]model.KeyList, error) {
 // quorum the current records are unknown, and confirm returns false.
 func (c *Config) Confirm(ctx context.Context, holds func(ledger.Picture) bool) (bool, error) {
 	look := func() (bool, error) {
-		p, err := c.Ledger().Look()
+		p, err := c.Look()
 		return err == nil && holds(p), err
 	}
 	if over, err := look(); !over {
@@ -64,8 +59,8 @@ func (c *Config) Confirm(ctx context.Context, holds func(ledger.Picture) bool) (
 	return look()
 }
 
-// WasRemoved reports whether this member has learned of its removal. Its records then stay as they were.
-func (c *Config) WasRemoved() bool { return c.Removed != nil && c.Removed() }
+// WasRemoved reports whether this member has learned of its removal. There is no cluster while Theseus is being uninstalled.
+func (c *Config) WasRemoved() bool { return c.Cluster != nil && c.Cluster.Removed() }
 
 // ConfirmEnd is Confirm for the end of a turn or a maintenance. The member's removal ends both.
 func (c *Config) ConfirmEnd(ctx context.Context, ended func(ledger.Picture) bool) (bool, error) {

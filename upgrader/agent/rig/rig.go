@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -116,10 +117,9 @@ func newRig(t *testing.T, records *fsm.Rehearsal) *Rig {
 		r.Up.Members = append(r.Up.Members, model.Progress{ID: id, Service: "db", Step: model.StepDone, From: "1.0.0", Image: "old"})
 	}
 	r.Up.Members[0].Step = model.StepLeaving
-	r.Config = &local.Config{Self: r.Members["n1"], Host: stubHost{r: r}, System: stubSystem{r: r},
-		Cluster: stubCluster{r}, Raft: stubCluster{r}, Records: stubCluster{r},
-		Poll: time.Second, DataDir: t.TempDir(), Log: slog.New(slog.DiscardHandler),
-		Wake:   func() { defer r.Lock()(); r.Wakes++ },
+	n := &node.Node{Self: r.Members["n1"], Cluster: stubCluster{r: r}, Records: stubCluster{r: r}, Loop: stubCluster{r: r},
+		DataDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	r.Config = &local.Config{Node: n, Host: stubHost{r: r}, System: stubSystem{r: r}, Poll: time.Second,
 		Quorum: func(context.Context, ledger.Picture) error { return step.ResultError(r.Call("quorum")) },
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) {
 			return nil, step.ResultError(r.Call("package"))

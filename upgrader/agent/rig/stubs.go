@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/step"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
 // Call records a call that has an effect, and returns its prepared answer.
@@ -160,7 +161,17 @@ func (s stubSystem) HandOver(_ context.Context, _, _ string, to host.Successors)
 }
 
 // stubCluster accepts every proposal without applying it.
-type stubCluster struct{ r *Rig }
+type stubCluster struct {
+	nodetest.NoCluster
+	nodetest.NoRecords
+	nodetest.NoLoop
+	r *Rig
+}
+
+func (c stubCluster) Wake() {
+	defer c.r.Lock()()
+	c.r.Wakes++
+}
 
 func (c stubCluster) View(read func(*fsm.View) error) error {
 	defer c.r.Lock()()

@@ -21,6 +21,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/patch/turn"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -42,6 +44,7 @@ type member struct {
 
 // process is one run of a member's theseusd, and its access to the cluster.
 type process struct {
+	nodetest.NoCluster
 	*member
 	life   context.Context
 	kill   context.CancelFunc
@@ -58,16 +61,16 @@ func (m *member) boot() {
 		Handlers: rig.Handlers{}}
 	p.life, p.kill = context.WithCancel(m.t.Context())
 	log := slog.New(slog.DiscardHandler)
-	p.agent = wiring.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
-		PackageSources: func(context.Context) map[string]string { return nil },
-		System:         fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
-		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
+	p.agent = wiring.New(&local.Config{Node: &node.Node{Self: p.self, Records: m.world, Cluster: follower{p}, DataDir: m.dir, Loop: nodetest.WakeLoop(m.wake), Log: log},
+		Host: fakeHost{p}, PackageSources: func(context.Context) map[string]string { return nil }, System: fakeSystem{fakeHost{p}},
+		Offline: fakeSystem{fakeHost{p}}, Quorum: p.quorum, Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
 	if m.kind != nil {
 		p.agent.Executor = agent.NewExecutor(p.agent.Executor.Config, p.agent.Monitor, map[string]agent.Kind{patch.Kind.ID: m.kind})
 	}
 	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
-	local.Handle(p, turn.PathHeldAddresses, p.heldAddresses)
-	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent.Executor, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
+	node.Handle(p, turn.PathHeldAddresses, p.heldAddresses)
+	p.driver = drive.New(drive.Config{Node: &node.Node{Self: p.self, Cluster: p, Loop: nodetest.NoLoop{}, Log: log},
+		Services: p.agent.Executor, Now: time.Now})
 	defer m.lock()()
 	m.current = p
 	go p.agent.Run(p.life)
@@ -90,7 +93,7 @@ func (p *process) pass(now ledger.Picture) (acted bool, err error) {
 	self, recorded := p.self, now.Members[p.name]
 	self.Services = p.agent.Monitor.Reported(recorded.Services)
 	if self.Boot != recorded.Boot || !p.unreported && !reflect.DeepEqual(self.Services, recorded.Services) {
-		return true, ledger.Ledger{Proposer: p}.Propose(p.life, fsm.OpMemberReport, fsm.MemberReport{Member: self})
+		return true, p.agent.Executor.Propose(p.life, fsm.OpMemberReport, fsm.MemberReport{Member: self})
 	}
 	if acted, err := p.agent.Maintenance.Maintain(p.life, now); acted {
 		return true, err

@@ -304,7 +304,7 @@ func (s fakeSystem) HandOver(ctx context.Context, service, image string, to host
 	return s.Run(ctx, service, image, manifest.HandOver)
 }
 
-// follower is the local.Raft of a member that has no leadership to hand over.
+// follower is the cluster of a member that has no leadership to hand over.
 type follower struct{ *process }
 
 func (follower) Leading() bool { return false }

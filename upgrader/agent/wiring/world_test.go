@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -21,6 +22,7 @@ import (
 // and synctest's clock. The test's goroutine runs the members' main loops in a fixed order. Between two calls
 // of world.until, all other goroutines are blocked, so a test needs no lock.
 type world struct {
+	nodetest.NoRecords
 	t       *testing.T
 	members []*member
 	woken   chan struct{}

@@ -49,7 +49,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *agent.Task) error {
 	defer stop()
 	archive.Go(func() { a.watchArchive(watching, t.Upgrade) })
 	for sleep.For(ctx, bakePolls*a.Poll) {
-		p, err := a.Ledger().Look()
+		p, err := a.Look()
 		up := p.ByID(t.Upgrade.ID)
 		if err != nil || up == nil || up.Bake == nil {
 			return cmp.Or(err, errors.New("the run no longer bakes"))
@@ -116,7 +116,7 @@ func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error 
 	if w.consent.waived {
 		note = "an approval shortens the bake by " + rollout.Span(earlier.Truncate(time.Second))
 	}
-	return w.Ledger().Propose(ctx, fsm.OpRunBake,
+	return w.Propose(ctx, fsm.OpRunBake,
 		fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Earlier: earlier}, Note: note})
 }
 
@@ -214,7 +214,7 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	if same || p.Cluster.Level < fsm.IdentityLevel {
 		return len(waits) == 0, nil
 	}
-	return false, w.Ledger().Propose(ctx, fsm.OpRunBake, c)
+	return false, w.Propose(ctx, fsm.OpRunBake, c)
 }
 
 // bakeWaits returns the waits of the first hosts, beginning with the one that an operator can do the most about. A host that is

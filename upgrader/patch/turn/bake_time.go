@@ -85,7 +85,7 @@ func (a *Agent) bakingHere(q planRequest) ([]model.PackageVersion, error) {
 
 // provenFor returns, by package, the versions that had passed a bake of a schedule on a host like this one, apart from open bakes.
 func (a *Agent) provenFor(schedule string, s model.HostStatus) (map[string]string, error) {
-	if p, err := a.Ledger().Look(); err != nil || !ProofsApply(p.Cluster) {
+	if p, err := a.Look(); err != nil || !ProofsApply(p.Cluster) {
 		return a.provenAtLevel10(schedule, s)
 	}
 	return ReadProofFacts(a.Records, time.Now(), func(f ProofFacts) (map[string]string, error) {

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
 	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // The code in baseline*.go records a host before its turn, and finds out during and after the turn whether it is worse off.
@@ -45,10 +46,10 @@ type Keeper struct {
 func NewBaselineKeeper(c *local.Config) *Keeper {
 	k := &Keeper{Config: c, started: time.Now(), present: local.NewShared[condition.Condition](), verdicts: map[string]verdict{}}
 	c.Cluster.Handle(PathHostFaults, k.answerHostFaults)
-	local.Handle(c.Cluster, pathHostHeld, k.unacceptedLosses)
-	local.Handle(c.Cluster, pathHostLosses, k.unacceptedOfNetwork)
-	local.Handle(c.Cluster, pathHostAddresses, ownAddresses)
-	local.Handle(c.Cluster, PathHeldAddresses, answerHeldAddresses)
+	node.Handle(c.Cluster, pathHostHeld, k.unacceptedLosses)
+	node.Handle(c.Cluster, pathHostLosses, k.unacceptedOfNetwork)
+	node.Handle(c.Cluster, pathHostAddresses, ownAddresses)
+	node.Handle(c.Cluster, PathHeldAddresses, answerHeldAddresses)
 	return k
 }
 

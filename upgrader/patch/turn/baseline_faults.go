@@ -56,7 +56,7 @@ func (k *Keeper) currentRecords(ctx context.Context) (ledger.Picture, error) {
 	if err := k.Cluster.ReadIndex(ctx); err != nil {
 		return ledger.Picture{}, err
 	}
-	return k.Ledger().Look()
+	return k.Look()
 }
 
 // PathHostFaults asks a member for the result of Unrepaired.

@@ -39,7 +39,7 @@ func (k *Keeper) unacceptedLosses(ctx context.Context, run string) (held, error)
 	if err != nil {
 		return held{}, err
 	}
-	p, err := k.Ledger().Look()
+	p, err := k.Look()
 	if k.hasNewFix(p.ByID(run)) { // the losses of earlier runs are not its fault
 		w.Lost = nil
 		w.Remembered = nil

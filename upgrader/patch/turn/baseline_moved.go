@@ -57,7 +57,7 @@ func (k *Keeper) withMoved(ctx context.Context, now condition.Condition, before 
 
 // possibleHolders returns the other members that have a service of this one, or all if it has none.
 func (k *Keeper) possibleHolders() map[string]model.Member {
-	p, _ := k.Ledger().Look() // without records, an address counts as lost
+	p, _ := k.Look() // without records, an address counts as lost
 	own := p.Members[k.Self.ID].Services
 	found := map[string]model.Member{}
 	for id, m := range p.Members {

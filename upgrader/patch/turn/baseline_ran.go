@@ -80,7 +80,7 @@ func (k *Keeper) changeRan(ctx context.Context, change func(*ran)) (ran, error) 
 	if err := k.recallFromRoot(ctx); err != nil {
 		return ran{}, err
 	}
-	p, err := k.Ledger().Look()
+	p, err := k.Look()
 	if err != nil {
 		return ran{}, err
 	}

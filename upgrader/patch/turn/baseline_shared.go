@@ -27,7 +27,7 @@ const maxAskedAll = 32
 // addressPeers returns the members that may have an address of this host, and this one. Asking it together with the others
 // keeps an address that has just moved from counting twice.
 func (k *Keeper) addressPeers() map[string]model.Member {
-	p, _ := k.Ledger().Look() // without records, no address counts as shared
+	p, _ := k.Look() // without records, no address counts as shared
 	peers := maps.Clone(p.Members)
 	if len(peers) == 0 || len(peers) > maxAskedAll {
 		peers = k.possibleHolders()

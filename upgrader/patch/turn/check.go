@@ -41,7 +41,7 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 	}
 	if len(findings) > 0 && leavesBehind(t.Picture, a.Self.ID, noUpdates) {
 		c := fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: model.HostWork{LeftBehind: true}}
-		if err := a.Ledger().Propose(ctx, fsm.OpHostWork, c); err != nil {
+		if err := a.Propose(ctx, fsm.OpHostWork, c); err != nil {
 			return err
 		}
 	}
@@ -84,7 +84,7 @@ func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, err
 		return nil, err
 	}
 	return agent.Refusals(plan.Findings, up.Options),
-		a.Ledger().Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: note})
+		a.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: note})
 }
 
 // noteOnce writes to the transcript, once, why this host's checks are waiting. It returns that reason.
@@ -93,7 +93,7 @@ func (a *Agent) noteOnce(ctx context.Context, up *model.Upgrade, cause error) er
 	a.mu.Lock()
 	noted := a.noted[up.RunID()] == note
 	a.mu.Unlock()
-	if !noted && a.Ledger().Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Member: a.Self.ID, Note: note}) == nil {
+	if !noted && a.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Member: a.Self.ID, Note: note}) == nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.noted[up.RunID()] = note

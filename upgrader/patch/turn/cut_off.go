@@ -26,7 +26,7 @@ func (a *Agent) GuardNetwork(ctx context.Context, e *agent.Executor) error {
 		if err != nil || j.Network.Stage == "" || j.Key == settled {
 			return err
 		}
-		p, err := a.Ledger().Look()
+		p, err := a.Look()
 		up := a.TurnRun(p)
 		if err != nil || up == nil || a.TurnKey(up) != j.Key {
 			return err
@@ -84,7 +84,7 @@ func (a *Agent) interruptTurn() {
 
 // undoAlone is Undo without its report, which the main loop makes once it has a quorum.
 func (t *turn) undoAlone(ctx context.Context, damage string) (done bool, err error) {
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if up := t.TurnRun(p); err != nil || up == nil || t.TurnKey(up) != t.Journal.Key {
 		return false, err
 	}

@@ -67,6 +67,10 @@ func lacksPeer(p ledger.Picture, h firstHost, all []firstHost) bool {
 	return false
 }
 
+// checkFirstHost finds out whether a first host is well, and if not, why.
+//
+// Only BakeFault blames the updates, and it withholds them from every host. So each other explanation comes first: a host
+// that is out or silent, a service that a person has stopped or that still starts, a full server, a disturbed neighbour.
 func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string, askServices bool) (h firstHost) {
 	because := func(cause model.BakeCause, why string) firstHost {
 		h.Member, h.Cause, h.Why = id, cause, why

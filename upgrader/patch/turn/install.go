@@ -20,6 +20,8 @@ import (
 )
 
 // install stops or shields the services that the patch affects, and waits for the package manager without a time limit.
+// Killing a package manager leaves half-installed packages, which is worse than any wait. It runs in a unit of its own,
+// so a process that resumes the turn may find it running, and must then not stop anything again.
 func (t *turn) install(ctx context.Context) error {
 	out := agent.Scope{Services: t.affected()}
 	t.late = t.lateServices()
@@ -37,6 +39,7 @@ func (t *turn) install(ctx context.Context) error {
 			return err
 		}
 	}
+	// Saved once, before the installation: a later difference shows that a maintainer script has restarted the service.
 	if t.Journal.Invocations == nil {
 		t.Journal.Invocations = t.needs.Invocations
 		if err := t.Save(); err != nil {
@@ -46,6 +49,7 @@ func (t *turn) install(ctx context.Context) error {
 	if err := t.settleUpdates(ctx); err != nil {
 		return err
 	}
+	// While another program holds the lock, it may start a service, or change the packages that the plan and the undo rest on.
 	err := t.awaitInstallation(ctx, func() error {
 		if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
 			return err
@@ -55,6 +59,7 @@ func (t *turn) install(ctx context.Context) error {
 		}
 		return t.settleUpdates(ctx)
 	})
+	// A maintainer script may fail only because the shield has kept its service running. So try once more without it.
 	if errors.As(err, new(shieldedFailure)) && !t.Journal.Shield.Failed {
 		return t.installUnshielded(ctx)
 	}

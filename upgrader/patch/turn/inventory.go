@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -48,12 +49,12 @@ type Inventory struct {
 func NewInventory(c *local.Config, mon *agent.Monitor, baselines *Keeper) *Inventory {
 	w := &Inventory{Config: c, monitor: mon, baselines: baselines, sharing: make(chan struct{}, 1)}
 	w.reporting = make(chan struct{}, 1)
-	local.Handle(c.Cluster, pathHostChanged, w.answerChanged)
-	local.Handle(c.Cluster, pathHostReport, w.answerReport)
+	node.Handle(c.Cluster, pathHostChanged, w.answerChanged)
+	node.Handle(c.Cluster, pathHostReport, w.answerReport)
 	c.Cluster.Handle(pathHostStatus, w.answerHostStatus)
 	c.Cluster.Handle(pathHostMentions, answerHostMentions)
-	local.Handle(c.Cluster, pathHostPackage, w.answerPackage)
-	local.Handle(c.Cluster, pathHostTests, w.answerTests)
+	node.Handle(c.Cluster, pathHostPackage, w.answerPackage)
+	node.Handle(c.Cluster, pathHostTests, w.answerTests)
 	return w
 }
 
@@ -99,7 +100,7 @@ func (w *Inventory) answerHostStatus(ctx context.Context, raw json.RawMessage) (
 			s.Unhealthy = append(s.Unhealthy, in.Service)
 		}
 	}
-	if w.Raft.Leading() {
+	if w.Cluster.Leading() {
 		s.Leads = append(s.Leads, staging.Product)
 	}
 	return s, nil

@@ -54,7 +54,7 @@ func (w *Inventory) watchForeign(ctx context.Context) error {
 	if f.observed.IsZero() {
 		return nil
 	}
-	p, err := w.Ledger().Look()
+	p, err := w.Look()
 	if err != nil {
 		return err
 	}

@@ -81,13 +81,13 @@ func (w *Inventory) observeIfDue(ctx context.Context, p *pace) {
 }
 
 func (w *Inventory) hasTurn() bool {
-	p, err := w.Ledger().Look()
+	p, err := w.Look()
 	return err == nil && w.TurnRun(p) != nil
 }
 
 // runIsBusy reports whether a run with this host is in its checks, in a turn or in its verification.
 func (w *Inventory) runIsBusy() bool {
-	p, err := w.Ledger().Look()
+	p, err := w.Look()
 	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
 		return up.Member(w.Self.ID) != nil && (up.Phase == model.PhaseChecking || up.Phase == model.PhaseVerifying || up.Turn != nil)
 	})
@@ -127,7 +127,7 @@ func (w *Inventory) observeHost(ctx context.Context) (changes []model.HostChange
 	if !due {
 		return nil, true, nil
 	}
-	err = w.Ledger().Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: w.Self.ID, Host: h, Changes: changes})
+	err = w.Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: w.Self.ID, Host: h, Changes: changes})
 	if errors.Is(err, fsm.ErrInvalid) {
 		err = errors.New("this host has used up its share of the history: raise the bound with `theseus host retention --mib`")
 	}

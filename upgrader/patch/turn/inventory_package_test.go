@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 func TestDescribePackage(t *testing.T) {
@@ -37,7 +38,7 @@ func TestDescribePackage_KernelFlavour(t *testing.T) {
 }
 
 func TestWatcher_NamesKernelsToHelper(t *testing.T) {
-	w := &Inventory{Config: &local.Config{PackageSources: func(context.Context) map[string]string { return cloudHost }}}
+	w := &Inventory{Config: &local.Config{Node: &node.Node{}, PackageSources: func(context.Context) map[string]string { return cloudHost }}}
 	if got := fmt.Sprint(w.WithKernels(t.Context(), []string{"curl", "linux"})); got != "[curl linux linux-aws]" {
 		t.Errorf("selected: %s", got)
 	}

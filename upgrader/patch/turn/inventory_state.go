@@ -64,7 +64,7 @@ func (w *Inventory) reportState(ctx context.Context) error {
 		state.Shared = shared
 	}
 	if !reflect.DeepEqual(state, old) {
-		if err := w.Ledger().Propose(ctx, fsm.OpHostState, fsm.HostState{Member: w.Self.ID, State: state}); err != nil {
+		if err := w.Propose(ctx, fsm.OpHostState, fsm.HostState{Member: w.Self.ID, State: state}); err != nil {
 			return err
 		}
 	}

@@ -61,7 +61,7 @@ func (a *Agent) judgeLateFault(ctx context.Context, q blameQuestion) (v journal.
 // candidates returns the updates that this host still has of a patch, and of the others that bake here.
 // Those that have passed an earlier bake are left out.
 func (a *Agent) candidates(ctx context.Context, patchID string) ([]model.PackageChange, error) {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// recordBaseline records the host once in each turn.
+// This file holds a turn to the host's baseline. A patch can break anything on a host, and only a few services have
+// checks. So the turn compares the whole host with how it was, and counts only what has become worse.
+
+// recordBaseline records the host once in each turn. A process that resumes the turn must not record it again: the damage
+// would then be part of the baseline.
 func (t *turn) recordBaseline(ctx context.Context) error {
 	old, err := t.agent.baselines.Read()
 	if err != nil || old.Turn == t.Journal.Key {
@@ -101,7 +105,8 @@ func (t *turn) markPassed(ctx context.Context) error {
 	return t.keepBaseline(ctx, b)
 }
 
-// AfterHandOver adds the effects of the drains and hand-overs to the baseline.
+// AfterHandOver adds the effects of the drains and hand-overs to the baseline. A drain may stop units or move an address on
+// purpose. That is excused until the undrain, or the patch would be blamed for it.
 func (t *turn) AfterHandOver(ctx context.Context) error {
 	if t.Journal.Failure == "" && t.Journal.Network.Stage != journal.NetworkAtRisk { // otherwise an update may have taken the address
 		if err := t.agent.baselines.ExcuseMoves(ctx, t.Journal.Key); err != nil {
@@ -151,6 +156,7 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 			return nil, err
 		}
 	}
+	// A unit may take minutes to start, so a loss ends the wait early only if the unit has given up.
 	var v Comparison
 	began := time.Now()
 	addresses := t.newAddressWatch(b, undrained)
@@ -166,6 +172,7 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 			return false, err
 		}
 		late := time.Since(began) >= GracePolls*t.Poll
+		// A warning fails nothing. It only gets a few polls to pass by itself.
 		if len(v.Faults) == 0 && undrained && b.Before.Unknown == "" {
 			return late, step.FailureOf(natural.List(v.Warnings, maxWarnings))
 		}
@@ -197,7 +204,7 @@ func (t *turn) noteByTurn(ctx context.Context, b Baseline, v Comparison) error {
 
 // checkDoneHosts returns an error, so that the turn waits, if a unit of an earlier host has died after its probation.
 func (t *turn) checkDoneHosts(ctx context.Context) error {
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if err != nil {
 		return err
 	}

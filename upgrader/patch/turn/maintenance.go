@@ -97,7 +97,7 @@ func (a *Maintenance) Maintain(ctx context.Context, p ledger.Picture) (acted boo
 	default:
 		next.To, t.Used = "", true
 	}
-	return true, ledger.IgnoreConflict(a.Ledger().Propose(ctx, fsm.OpMaintenanceStep, next))
+	return true, ledger.IgnoreConflict(a.Propose(ctx, fsm.OpMaintenanceStep, next))
 }
 
 // maintain enters or exits the maintenance, and retries until it succeeds or an operator gives it up.

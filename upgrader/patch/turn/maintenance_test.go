@@ -8,6 +8,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/rig"
 )
 
+func checkMaintenance(t *testing.T, base rig.Edit, do func(*rig.Rig) string, each rig.Cases) {
+	rig.CheckCases(t, rig.All(maintenanceSetUp, base), do, each)
+}
+
 func maintenanceSetUp(r *rig.Rig) {
 	task := agent.NewExecutor(r.Config, agent.New(r.Config), nil).NewTask(r.Picture())
 	r.Part = &outage{Outage: &agent.Outage{Task: task, Options: r.Up.Options}}
@@ -21,7 +25,7 @@ func TestMayEnter_OnlyCurrentMaintenance(t *testing.T) {
 			outageOf(r).Maintenance = &model.Maintenance{ID: id, Member: "n1", Step: model.MaintenanceEntering}
 		}
 	}
-	checkCases(t, rig.InMaintenance("n1"), func(r *rig.Rig) string { return r.Result(outageOf(r).mayEnter(r.Ctx, agent.Scope{})) }, rig.Cases{
+	checkMaintenance(t, rig.InMaintenance("n1"), func(r *rig.Rig) string { return r.Result(outageOf(r).mayEnter(r.Ctx, agent.Scope{})) }, rig.Cases{
 		"current": {own("m"), "ok"},
 		"earlier": {own("earlier"), "retry"},
 	})

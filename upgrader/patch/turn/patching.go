@@ -1,8 +1,3 @@
-// Package turn carries out patches, reboots and their undo on this host, plans them, and watches their bake.
-// Its work in a turn is the installation and the reboot; package executor does the rest.
-//
-// An undo is a patch whose only source is the debs that the host has kept. An undone turn still ends as failed, so
-// every rule that halts a run applies; model.HostUndo has the result.
 package turn
 
 import (
@@ -14,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/local"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -38,11 +34,11 @@ type Agent struct {
 func New(c *local.Config, mon *agent.Monitor, baselines *Keeper, packages *Inventory) *Agent {
 	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
 	a.proofs = NewProofKeeper(c, baselines, packages)
-	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
-	local.Handle(c.Cluster, pathHostPlan, a.dryRun)
-	local.Handle(c.Cluster, pathHostHealth, baselines.Health)
-	local.Handle(c.Cluster, pathHostBlame, a.answerBlame)
-	local.Handle(c.Cluster, pathHostLinked, a.answerLinked)
+	node.Handle(c.Cluster, pathHostCheck, a.ownFindings)
+	node.Handle(c.Cluster, pathHostPlan, a.dryRun)
+	node.Handle(c.Cluster, pathHostHealth, baselines.Health)
+	node.Handle(c.Cluster, pathHostBlame, a.answerBlame)
+	node.Handle(c.Cluster, pathHostLinked, a.answerLinked)
 	c.Cluster.Handle(pathRanks, func(ctx context.Context, _ json.RawMessage) (any, error) { return a.ranks(ctx) })
 	return a
 }

@@ -179,7 +179,7 @@ const maxKept = 16
 // openPatches returns the IDs of the patches that may still install on this host, including the missed ones that a catch-up may use.
 // A failed run freezes anew when it is repeated.
 func (a *Agent) openPatches() (ids []string, err error) {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	for _, up := range p.Runs() {
 		row := up.Member(a.Self.ID)
 		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
@@ -201,7 +201,7 @@ func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f hos
 	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
 		return f, err
 	}
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil {
 		return f, err
 	}

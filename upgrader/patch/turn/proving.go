@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 // ProofKeeper keeps the record of this host.
@@ -30,8 +31,8 @@ type ProofKeeper struct {
 // NewProofKeeper returns a ProofKeeper that answers other members. Call Run too.
 func NewProofKeeper(c *local.Config, baselines *Keeper, packages *Inventory) *ProofKeeper {
 	k := &ProofKeeper{Config: c, baselines: baselines, inventory: packages, busy: make(chan struct{}, 1)}
-	local.Handle(c.Cluster, PathLook, k.answerLook)
-	local.Handle(c.Cluster, PathReview, k.Review)
+	node.Handle(c.Cluster, PathLook, k.answerLook)
+	node.Handle(c.Cluster, PathReview, k.Review)
 	return k
 }
 
@@ -54,7 +55,7 @@ func (k *ProofKeeper) Run(ctx context.Context) error {
 		if latest == nil || len(latest.Installed) == 0 {
 			return nil
 		}
-		p, err := k.Ledger().Look()
+		p, err := k.Node.Look()
 		if err != nil || !ProofsApply(p.Cluster) || k.inTurn(p) {
 			return err
 		}
@@ -129,7 +130,7 @@ func (k *ProofKeeper) change(ctx context.Context, edit func(context.Context, *dr
 	if edited, _ := json.Marshal(d.Host); bytes.Equal(old, edited) {
 		return nil
 	}
-	return k.Ledger().Propose(ctx, fsm.OpHostProof, d.HostProof)
+	return k.Propose(ctx, fsm.OpHostProof, d.HostProof)
 }
 
 // Look brings the record up to date, unless the host is in its turn.

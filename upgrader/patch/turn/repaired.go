@@ -16,7 +16,7 @@ const RepairPolls = 10
 
 // ReportRepair records that this host is healthy again after it has failed in a run, which then holds nothing up.
 func (a *Agent) ReportRepair(ctx context.Context) error {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	if err != nil || fsm.Gate(fsm.OpHostRepaired, p.Cluster) != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (a *Agent) ReportRepair(ctx context.Context) error {
 			return err
 		}
 		c := fsm.UpgradeMember{ID: up.ID, Member: a.Self.ID, Note: a.Self.Name + ": is healthy again"}
-		return ledger.IgnoreConflict(a.Ledger().Propose(ctx, fsm.OpHostRepaired, c))
+		return ledger.IgnoreConflict(a.Propose(ctx, fsm.OpHostRepaired, c))
 	}
 	return nil
 }

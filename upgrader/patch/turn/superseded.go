@@ -50,13 +50,13 @@ func (a *Agent) reviewWaiting(ctx context.Context, up *model.Upgrade) {
 }
 
 func (a *Agent) recordSuperseded(ctx context.Context, id string, versions []string) error {
-	p, err := a.Ledger().Look()
+	p, err := a.Look()
 	up := p.ByID(id)
 	if err != nil || up == nil || up.Bake == nil || len(versions) == 0 || slices.Equal(versions, up.Bake.Superseded) {
 		return err
 	}
 	bake := model.Bake{Passed: up.Bake.Passed, Superseded: versions, Crashes: up.Bake.Crashes}
-	return a.Ledger().Propose(ctx, fsm.OpRunBake, fsm.RunBake{ID: id, Run: up.Runs, Bake: bake, Note: supersededNote(versions)})
+	return a.Propose(ctx, fsm.OpRunBake, fsm.RunBake{ID: id, Run: up.Runs, Bake: bake, Note: supersededNote(versions)})
 }
 
 func supersededNote(versions []string) string {
@@ -102,7 +102,7 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, requestOf(up), &plans[i])
 		})
 	}
-	if p, err := a.Ledger().Look(); err == nil && !ProofsApply(p.Cluster) {
+	if p, err := a.Look(); err == nil && !ProofsApply(p.Cluster) {
 		versions = a.abandoned(ctx, up)
 	}
 	wg.Wait()

@@ -167,7 +167,7 @@ func (a *Agent) SettleTrial(ctx context.Context, j journal.Host) error {
 // ReportContact stops the timer of a trial boot once another member answers. It needs no quorum.
 func (a *Agent) ReportContact(ctx context.Context) error {
 	for a.System.AwaitsContact() {
-		p, err := a.Ledger().Look()
+		p, err := a.Look()
 		if err == nil && a.hasContact(ctx, p) {
 			err = a.trialStep(ctx, boot.StepDisarm, "stop the timer")
 		}
@@ -184,5 +184,5 @@ func (a *Agent) ReportContact(ctx context.Context) error {
 func (a *Agent) hasContact(ctx context.Context, p ledger.Picture) bool {
 	answered, _ := a.monitor.AskMembers(ctx, p.Members)
 	delete(answered, a.Self.ID)
-	return len(answered) > 0 || len(p.Members) == 1 && len(a.Raft.Voters()) == 1
+	return len(answered) > 0 || len(p.Members) == 1 && len(a.Cluster.Voters()) == 1
 }

@@ -163,7 +163,7 @@ func (t *turn) record(ctx context.Context, stage model.HostStage, note string) e
 	if err := t.addEarlier(&work); err != nil {
 		return err
 	}
-	return t.Ledger().Propose(ctx, fsm.OpHostWork,
+	return t.Propose(ctx, fsm.OpHostWork,
 		fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.Row.Attempt, Work: work, Note: note})
 }
 

@@ -67,7 +67,7 @@ func (t *turn) patchesToKeep() ([]string, error) {
 
 // declareLineage tells the host which patch this turn belongs to, and which patches bake on it or have halted there.
 func (t *turn) declareLineage(ctx context.Context) error {
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if err != nil {
 		return err
 	}

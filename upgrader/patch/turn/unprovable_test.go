@@ -10,9 +10,14 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 )
 
-type rehearsed struct{ records *fsm.Rehearsal }
+type rehearsed struct {
+	nodetest.NoRecords
+	records *fsm.Rehearsal
+}
 
 func (r rehearsed) View(read func(*fsm.View) error) error { return read(r.records.View()) }
 
@@ -45,7 +50,7 @@ func TestUnprovable(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			a := &Agent{Config: &local.Config{Records: rehearsed{records}}}
+			a := &Agent{Config: &local.Config{Node: &node.Node{Records: rehearsed{records: records}}}}
 			found := a.unprovable(&model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
 				Options: model.Options{First: []string{"1"}},
 				Members: []model.Progress{{ID: "1", Host: &first.work}, {ID: "2", Host: &model.HostWork{Packages: updates}}}})

@@ -171,7 +171,7 @@ func (t *turn) leaveOutWithheld(ctx context.Context) error {
 	if t.needs.Installing || len(t.needs.Changed) > 0 {
 		return nil
 	}
-	p, err := t.Ledger().Look()
+	p, err := t.Look()
 	if err != nil {
 		return err
 	}

@@ -54,10 +54,10 @@ type Run struct {
 	WaitingFor    *WaitingFor `json:"waiting-for,omitzero"`
 	Causes        []Cause     `json:"causes,omitzero"`  // of the wait, as far as they are typed; see AllCauses
 	NeedsOperator bool        `json:"needs-operator"`   // see report.NeedsPerson
-	Actions       []Action    `json:"actions,omitzero"` // set by package status
+	Actions       []Action    `json:"actions,omitzero"` // set by control.Status
 	Health        []Health    `json:"health,omitzero"`  // of all services, now
 
-	// Confirm holds the states that bind Actions, by KIND/NAME. Package status sets it.
+	// Confirm holds the states that bind Actions, by KIND/NAME. control.Status sets it.
 	Confirm map[string]string `json:"confirm,omitzero"`
 
 	// Operators have requested these.
@@ -73,7 +73,7 @@ type Run struct {
 	StagingAwaits    string            `json:"staging-awaits,omitzero"`
 
 	// These are for packages and services.
-	Migration      *model.MigrationReport `json:"migration,omitzero"` // set by package status
+	Migration      *model.MigrationReport `json:"migration,omitzero"` // set by control.Status
 	Restart        bool                   `json:"restart,omitzero"`
 	Passes         []Pass                 `json:"passes,omitzero"`
 	FromLabel      string                 `json:"from-label,omitzero"`

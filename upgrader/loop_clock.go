@@ -13,9 +13,9 @@ type Listener interface {
 	Beat(busy time.Duration)
 }
 
-// LoopClock tracks the liveness of the main loop. Only the loop calls Pass and Busy; the other methods are safe
+// loopClock tracks the liveness of the main loop. Only the loop calls Pass and Busy; the other methods are safe
 // for concurrent use.
-type LoopClock struct {
+type loopClock struct {
 	listener Listener // may be nil
 	created  time.Time
 	until    atomic.Int64  // stall deadline, in nanoseconds since created
@@ -25,16 +25,16 @@ type LoopClock struct {
 	next chan struct{} // closed when the next pass begins
 }
 
-// NewLoopClock returns a Loop that has not started.
-func NewLoopClock(l Listener) *LoopClock {
-	return &LoopClock{listener: l, created: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
+// newLoopClock returns a clock that has not started.
+func newLoopClock(l Listener) *loopClock {
+	return &loopClock{listener: l, created: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
 }
 
 // SilentLimit is how long the loop may overrun the time that it announced with Busy.
 const SilentLimit = 5 * time.Second
 
 // Pass is called at the start of each iteration (pass) of the main loop.
-func (l *LoopClock) Pass() {
+func (l *loopClock) Pass() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.next)
@@ -43,7 +43,7 @@ func (l *LoopClock) Pass() {
 
 // Busy records that the loop is alive and that its current step may take up to busy. Only the loop may call
 // it, because other goroutines keep running when it hangs.
-func (l *LoopClock) Busy(busy time.Duration) {
+func (l *loopClock) Busy(busy time.Duration) {
 	l.until.Store(int64(time.Since(l.created) + busy + SilentLimit))
 	if l.listener != nil {
 		l.listener.Beat(busy)
@@ -51,16 +51,16 @@ func (l *LoopClock) Busy(busy time.Duration) {
 }
 
 // Stalled reports whether the loop is hung. The member may still serve, but cannot take part in an upgrade.
-func (l *LoopClock) Stalled() bool {
+func (l *loopClock) Stalled() bool {
 	until := time.Duration(l.until.Load())
 	return until != 0 && time.Since(l.created) > until
 }
 
 // Woken returns a channel that the loop must wait on with its other events. It receives a value after Wake.
-func (l *LoopClock) Woken() <-chan struct{} { return l.wake }
+func (l *loopClock) Woken() <-chan struct{} { return l.wake }
 
 // Wake makes the loop run another pass.
-func (l *LoopClock) Wake() {
+func (l *loopClock) Wake() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
@@ -68,7 +68,7 @@ func (l *LoopClock) Wake() {
 }
 
 // responds reports whether the loop starts another pass before ctx is done.
-func (l *LoopClock) responds(ctx context.Context) bool {
+func (l *loopClock) responds(ctx context.Context) bool {
 	l.mu.Lock()
 	next := l.next
 	l.mu.Unlock()
