@@ -175,8 +175,10 @@ func checkLostUnit(t *testing.T, l hostLab) {
 	door := doorDeb("3", "#!/bin/sh\nexit 7\n")
 	door.Files["/DEBIAN/postinst"] += "while systemctl is-active --quiet $unit; do sleep 0.1; done\n"
 	l.publish(door)
-	l.theseus(1, patchNow)
-	endsAs(t, l.awaitEnd(), model.OutcomeFailed, "door.service has failed (exit status 7)", "door 2 -> 3")
+	if screen := l.theseus(1, patchNow); !strings.Contains(screen, "still installed: door 2 -> 3") {
+		t.Errorf("the screen does not name the update:\n%s", screen)
+	}
+	endsAs(t, l.awaitEnd(), model.OutcomeFailed, "door.service has failed (exit status 7)")
 	if states := l.onEach("systemctl is-active door || true"); strings.Count(strings.Join(states, " "), "failed") != 1 {
 		t.Errorf("door is %q", states)
 	}
