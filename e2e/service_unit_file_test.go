@@ -6,7 +6,7 @@ import "testing"
 // that nothing refers to.
 func TestUnits_PackageChangesUnitFile(t *testing.T) {
 	t.Parallel()
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"upgrade and revert", `cp /run/units/app.service plain
 			printf '[Unit]\nWants=app.service\n' >/run/units/boot.target; systemctl start boot.target
 			ship() { { cat plain; echo "Environment=UNIT=$1"; } >dist/app.service; stage "$2"; begin; outcome; }

@@ -4,12 +4,10 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/e2e/released"
 )
 
 // These tests verify docs/reference/service-units.md, on a host with systemd and no bus daemon. The member
@@ -21,13 +19,13 @@ type unitCase struct {
 	want         []string
 }
 
-func newUnitHost(t *testing.T, helper lab.Build) operator {
+func newUnitHost(t *testing.T) operator {
 	dir := must[string](t)(os.MkdirTemp("/opt", "theseus-e2e-"))
 	check(t, after.Include(dir))
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	check(t, os.Chmod(dir, 0o755))
 	for name, from := range map[string]string{
-		"theseus": cli(t), "theseusd": binaries(t, v100) + "/theseusd", "helper": binaries(t, helper) + "/theseusd",
+		"theseus": cli(t), "theseusd": binaries(t, v100) + "/theseusd", "helper": binaries(t, v100) + "/theseusd",
 		"release.key": key(t, "release"), "release.key.pub": key(t, "release") + ".pub", "functions": "testdata/units/functions.sh",
 	} {
 		check(t, lab.CopyFile(from, filepath.Join(dir, name)))
@@ -69,7 +67,7 @@ const (
 
 func TestUnits_DependentsStopAndStartWithService(t *testing.T) {
 	t.Parallel()
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"dependents", `other requires Requires=app.service; other part PartOf=app.service; other bound BindsTo=app.service After=app.service
 			other requisite Requisite=app.service; other propagated StopPropagatedFrom=app.service
 			other off Requires=app.service; other indirect PartOf=off.service; systemctl stop off; systemctl start indirect
@@ -100,7 +98,7 @@ func TestUnits_DependentsStopAndStartWithService(t *testing.T) {
 
 func TestUnits_Health(t *testing.T) {
 	t.Parallel()
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"a failed start", `stage 'echo "no database with $(cut -d = -f 2 /etc/theseus/services/app.env)"; until journalctl -u app | grep -q "no database"; do sleep 0.05; done; exit 3'; begin; outcome`,
 			[]string{"app.service has failed (exit status 3)", "log app.service: no database with ***", "!tiger", reverted}},
 		{"a stop that ends with a kill", `app [Service] KillSignal=SIGCONT TimeoutStopSec=200ms; stage; begin; outcome; begin --ignore unit; await 'status | grep -q "^status *finished, completed"'`,
@@ -115,7 +113,7 @@ func TestUnits_Health(t *testing.T) {
 
 func TestUnits_FailureDuringSoak(t *testing.T) {
 	t.Parallel()
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"a death", `app [Service] Restart=always RestartSec=0; stage; soaking; systemctl kill -s KILL app; await 'status | grep -q "^n1 *reverted"'; status`,
 			[]string{"app became unhealthy during the soak: it has died, and systemd has restarted it"}},
 		{"a slow start on purpose", `stage; soaking; touch /run/slow; systemctl restart app; await 'theseus service list -o json | grep -q "healthy failed"'
@@ -139,7 +137,7 @@ func TestUnits_FailureDuringSoak(t *testing.T) {
 
 func TestUnits_ProblemsAfterUpgradeAreReported(t *testing.T) {
 	t.Parallel()
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"verify", `theseus system upgrade verify >/dev/null && echo sound; app [Service] EnvironmentFile=/etc/gone; theseus system upgrade verify -o table || echo "exit $?"`,
 			[]string{"sound", "EnvironmentFile=/etc/gone is missing", "exit 6"}},
 		{"a repeated command", `stage; begin; outcome; theseus system upgrade app.zip >/dev/null && echo sound
@@ -167,7 +165,7 @@ func TestUnits_Findings(t *testing.T) {
 	refusal := func(name, script string, want ...string) unitCase {
 		return unitCase{name, script + "; stage; findings", append(want, "exit 6")}
 	}
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"none", "stage; findings", []string{"exit 0"}},
 		refusal("RefuseManualStop", `app RefuseManualStop=yes`, "app.service has RefuseManualStop=yes"),
 		refusal("RefuseManualStart", `other part PartOf=app.service; unit part.service.d/refuse.conf RefuseManualStart=yes`, "part.service, which stops with app.service, has RefuseManualStart=yes"),
@@ -207,18 +205,5 @@ func TestUnits_Findings(t *testing.T) {
 		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},
 		refusal("the unit runs none of the files", `app [Service] ExecStart= 'ExecStart=/bin/sh -c "echo 1.0.0 >/run/app/version; exec sleep infinity"'; systemctl restart app; healthy`,
 			"app.service runs none of the adopted files"),
-	})
-}
-
-// The root helper is not upgraded with the cluster, so theseusd must work with an older helper.
-func TestUnits_WorkWithOlderRootHelper(t *testing.T) {
-	t.Parallel()
-	first := released.All[slices.IndexFunc(released.All, func(r released.Release) bool { return r.Level == 7 })]
-	newUnitHost(t, buildOf(first, "1.0.0")).runCases([]unitCase{
-		{"an upgrade", `stage; findings --ignore helper; begin --ignore helper; outcome; runs_current`,
-			[]string{"the root helper is older than theseusd", "install the deb or rpm", "exit 0", upgradeEnded, "runs the current tree"}},
-		{"a new field", `stage '' 'unit-environment: true'`,
-			[]string{`the root helper is older than theseusd, and cannot read the manifest's field "unit-environment"`}},
-		{"a revert", `stage 'exit 3'; begin --ignore helper --health-wait 1s; outcome`, []string{reverted}},
 	})
 }

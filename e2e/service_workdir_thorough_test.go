@@ -33,7 +33,7 @@ func TestUnits_WorkingDirectory(t *testing.T) {
 	const adopts = `shop_runs; pid=$(systemctl show shop -p MainPID); shop_adopt; shop_reads adopted
 		[ "$pid" = "$(systemctl show shop -p MainPID)" ] && echo 'same process'; shop_ships`
 	ships := []string{"adopted 1.0.0 same process", "upgraded 1.0.1 1.0.1 run sh version", "back 1.0.0"}
-	newUnitHost(t, v100).runCases([]unitCase{
+	newUnitHost(t).runCases([]unitCase{
 		{"plain", shop + "shop_unit; " + adopts, ships},
 		{"sandbox", shop + "shop_unit ProtectSystem=strict PrivateTmp=yes; " + adopts, ships},
 		{"a mount of its own", shop + "shop_unit ReadOnlyPaths=/srv; " + adopts, ships},

@@ -10,7 +10,6 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/adopt"
-	"github.com/theseusd/theseus/host/deploy"
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/hosttest"
 	"github.com/theseusd/theseus/host/records"
@@ -96,14 +95,5 @@ func TestRun_RankMustPrintInteger(t *testing.T) {
 		if got := hosttest.Must(f.Host.Run(t.Context(), "app", image, manifest.Rank)); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", command, got, want)
 		}
-	}
-}
-
-func TestOldHelper_UnknownCommand(t *testing.T) {
-	f, _ := adopted(t)
-	var in host.Inspection
-	deploy.AddUnknownCommands(records.Service{Root: f.root, Name: "app"}, &in, f.stage("1.1.0", "after-start", "true"))
-	if len(in.Findings) != 1 || in.Findings[0].Severity != model.Hard || !strings.Contains(in.Findings[0].What, "cannot run the manifest's after-start") {
-		t.Errorf("got %+v", in.Findings)
 	}
 }

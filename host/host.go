@@ -193,9 +193,7 @@ func (in *Inspection) Add(name string, severity model.Severity, what, remedy str
 	in.Findings = append(in.Findings, model.Finding{Name: name, Severity: severity, What: what, Remedy: remedy})
 }
 
-// The root helper comes from the deb or rpm, so it may be older than theseusd. A helper at level 0 does not
-// query systemd. theseusd then queries systemd itself, which works if the host has a D-Bus daemon.
-
+// UpdateHelper is the remedy for a root helper that is older than theseusd.
 const UpdateHelper = "install the deb or rpm of the cluster's version on this host; " +
 	"without one, replace /usr/lib/theseus/theseusd (or its target, if it is a link) by that version's theseusd, " +
 	"and run `systemctl try-restart theseus-service-helper.service`"

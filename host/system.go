@@ -41,8 +41,7 @@ type System interface {
 	// and a repeated call renews them. With order.Undo, the patch installs those of order.UndoOf, or of the host's last patch.
 	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
 	// Withhold replaces the list of versions that Status and Freeze leave out. With the ID of a run, it instead takes them out of that
-	// frozen patch for good, unless its installation has begun. An older root helper can do neither: the call is then refused
-	// if planned has such a version.
+	// frozen patch for good, unless its installation has begun. planned holds the changes of that patch.
 	Withhold(ctx context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error
 	// Review refreshes the package lists, unless they are only seconds old, and finds the frozen changes of a run that their
 	// repository has withdrawn. It leaves the patch as it is.
@@ -57,12 +56,12 @@ type System interface {
 	Shield(ctx context.Context, run string, services []string) error
 	// RestartPostponed restarts the units in Needs.Postponed. Stop the services in Needs.Restart first.
 	RestartPostponed(ctx context.Context, run string) (Result, error)
-	// KeepAs says to which patch a frozen run belongs. Call it before Patch. An older root helper keeps only its last installation.
+	// KeepAs says to which patch a frozen run belongs. Call it before Patch.
 	KeepAs(ctx context.Context, run string, l Lineage) error
 	// Links returns the evidence about some packages. run is the ID of their installation, or "".
 	Links(ctx context.Context, run string, packages []string) (Links, error)
 	// FreezeRound is Freeze for the next round in the undo of a failed turn. The round has the ID run+UndoSuffix,
-	// and replaces the round before it. An older root helper has only the zero Round, once.
+	// and replaces the round before it.
 	FreezeRound(ctx context.Context, run string, keep []string, r Round) (Frozen, error)
 	// RestartOthers restarts the units that are in Needs.Others.Restart now.
 	RestartOthers(ctx context.Context) (Result, error)
@@ -75,7 +74,6 @@ type System interface {
 	AwaitsContact() bool
 
 	// KeepNote stores at most NoteLimit bytes outside the data directory of an enabled host. An empty note removes the last one.
-	// With an older root helper, the errors of KeepNote and Note wrap errors.ErrUnsupported.
 	KeepNote(ctx context.Context, note []byte) error
 	// Note returns the last note, or nil.
 	Note(ctx context.Context) ([]byte, error)
@@ -113,13 +111,13 @@ type Frozen struct {
 	Needs    Needs                 `json:"needs,omitzero"` // what the host needs if these packages are installed
 
 	Fixes     []model.Fixes `json:"fixes,omitempty"`
-	FixesRead bool          `json:"fixes-read,omitempty"` // false in an undo, and if an older root helper has frozen the list
+	FixesRead bool          `json:"fixes-read,omitempty"` // false in an undo, and if a release before 1.4 has frozen the list
 
 	Sources map[string]string `json:"sources,omitempty"` // see model.HostWork
 	// Stops has the units that the scripts of each downloaded deb stop, by its bare name.
 	Stops map[string][]string `json:"stops,omitempty"`
-	// Effects holds the part of Needs that each update causes, by source. It is nil in a dry run and an undo, and with an older
-	// root helper.
+	// Effects holds the part of Needs that each update causes, by source. It is nil in a dry run and an undo, and in a list
+	// that an earlier release has frozen.
 	Effects map[string]Effect `json:"effects,omitempty"`
 	// Unconfirmed is as in model.HostWork. The member sets it.
 	Unconfirmed []string `json:"-"`
@@ -146,7 +144,7 @@ type Needs struct {
 	Services []string `json:"services,omitempty"`
 	Restart  []string `json:"restart,omitempty"`
 	// Late holds the services that may run during the pending installation, behind a shield. Early says for each other one why
-	// it may not. An older root helper sets neither, and nor does an undo.
+	// it may not. An undo sets neither.
 	Late  []string          `json:"late,omitempty"`
 	Early map[string]string `json:"early,omitempty"`
 	// Postponed holds the units whose restart a shield has put off. Restart has the services that stop with them.

@@ -33,7 +33,7 @@ type Condition struct {
 	Firewall  map[string]string `json:"firewall,omitempty"` // a digest for each chain
 	Defects   map[string]string `json:"defects,omitempty"`  // a description, by path or command
 
-	// A root helper of release 1.4 records neither of these.
+	// A record from release 1.4 has neither of these.
 	Network Network               `json:"network,omitzero"`
 	Stops   map[string]unit.Cause `json:"stops,omitempty"` // by unit
 
@@ -43,14 +43,14 @@ type Condition struct {
 	Sockets    map[string]string `json:"sockets,omitempty"`    // like Ports, by path
 	At         time.Time         `json:"at,omitzero"`
 
-	// A root helper before release 1.6 records none of these.
+	// A record from before release 1.6 has none of these.
 	Engines     map[string]Engine    `json:"engines,omitempty"`      // those that have answered, by name
 	Guests      map[string]Container `json:"guests,omitempty"`       // their containers in any state, by name
 	RandomPorts int                  `json:"random-ports,omitempty"` // the lowest port that the kernel chooses by itself
 
-	// Enabled names the units that a link enables, and that have a file and no mask. A root helper before release 1.7 omits it.
+	// Enabled names the units that a link enables, and that have a file and no mask. A record from before release 1.7 lacks it.
 	Enabled []string `json:"enabled,omitempty"`
-	// Additional holds the addresses that may float. It is nil if they are unknown, as with a root helper before release 1.7.
+	// Additional holds the addresses that may float. It is nil if they are unknown, as in a record from before release 1.7.
 	Additional []DeviceAddress `json:"additional,omitzero"`
 	// Sharing is added by the member to a record that later ones are compared with.
 	Sharing *Sharing `json:"sharing,omitempty"`

@@ -25,7 +25,7 @@ var unsafeInName = lazyregexp.New(`[^A-Za-z0-9.-]`)
 
 func frozenFile(p pkgmgr.Patch) string { return p.Dir + "/frozen.json" }
 
-// CurrentRun returns the ID of the run whose list a root helper below level 4 would replace, or "".
+// CurrentRun returns the ID of the run whose list is in currentDir, or "".
 func CurrentRun() (string, error) {
 	f, err := disk.ReadOptional[host.Frozen](frozenFile(pkgmgr.Patch{Dir: currentDir}))
 	return f.Run, err

@@ -22,12 +22,6 @@ import (
 var errNoUndo = host.Refused("the host keeps no old versions: `sudo theseus host enable --undo` on it applies from its next patch on; " +
 	"select other hosts with --on")
 
-// KeepsOldVersions reports whether host.yaml allows an undo.
-func (l Local) KeepsOldVersions() bool {
-	c, _ := l.hostConfig() // an invalid file allows nothing
-	return c.Undo
-}
-
 // keep prepares the way back from a frozen patch, unless it has a current one.
 func (l Local) keep(ctx context.Context, p pkgmgr.Patch, c system.Config, f host.Frozen) error {
 	if len(f.Packages) == 0 || p.IsUndo() || p.Begun() || !c.Undo && f.Run == "" {

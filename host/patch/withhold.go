@@ -2,7 +2,6 @@ package patch
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/host"
@@ -64,17 +63,6 @@ func (l Local) withholdFrom(ctx context.Context, run string, list []model.Packag
 		return err
 	}
 	return p.AddWithheld(names)
-}
-
-// WithheldAmong names the changes that a list keeps out. It needs no root.
-func (l Local) WithheldAmong(ctx context.Context, list []model.PackageVersion, changes []model.PackageChange) ([]string, error) {
-	return pkgmgr.WithheldBy(ctx, l.packageManager(), nil, list, changes)
-}
-
-// Binaries returns the installed packages that some names stand for. It needs no root.
-func (l Local) Binaries(ctx context.Context, names []string) []string {
-	m := l.packageManager()
-	return pkgmgr.Selection{Packages: names}.Among(ctx, m, slices.Sorted(maps.Keys(m.Builds(ctx))))
 }
 
 // addLeftOut adds the withheld updates to n, and those that have left the frozen list.

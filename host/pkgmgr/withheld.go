@@ -26,7 +26,7 @@ func Withheld(ctx context.Context, m Manager, builds patch.Builds, changes []mod
 	return WithheldBy(ctx, m, builds, list, changes)
 }
 
-// WithheldBy names the changes that a list keeps out. It needs no root.
+// WithheldBy names the changes that a list keeps out.
 func WithheldBy(ctx context.Context, m Manager, builds patch.Builds, list []model.PackageVersion,
 	changes []model.PackageChange) ([]string, error) {
 	if len(list) == 0 || len(changes) == 0 {

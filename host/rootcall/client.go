@@ -121,7 +121,9 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		return a, ctx.Err()
 	case err != nil:
 		return a, model.Problemf(model.Unavailable, "the root helper did not answer (%v): see `journalctl -u theseus-service-helper`", err)
-	case a.Error != "" && a.Level < c.levelFor(q):
+	case a.Level < oldestLevel: // see Request.Attempt
+		return Response{}, host.Refused("the root helper is older than release 1.7: %s", host.UpdateHelper)
+	case a.Error != "" && a.Level < wayBackLevel && slices.Contains([]Operation{OpAttempt, OpOutage, OpDeleteBackups}, q.Operation):
 		return a, host.Refused("the root helper is older than theseusd: %s", host.UpdateHelper)
 	case a.Kind != "":
 		return a, model.Problemf(a.Kind, "%s", a.Error)
@@ -129,6 +131,14 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		return a, fmt.Errorf("the root helper: %s", a.Error)
 	}
 	return a, nil
+}
+
+// forHelper returns an order without the fields that no helper needs, so that their types may grow.
+func forHelper(order model.HostRun) model.HostRun {
+	order.RestartOthers = false
+	order.Continues = ""
+	order.Scheduled = nil
+	return order
 }
 
 func exchange(conn net.Conn, q Request, pkg io.Reader) (a Response, err error) {

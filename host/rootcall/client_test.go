@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net"
 	"os"
-	"sync/atomic"
 	"testing"
 
 	"github.com/theseusd/theseus/host"
@@ -28,7 +27,7 @@ func TestCheckDirectAccess_User(t *testing.T) {
 	})
 }
 
-func TestFrozen_OldHelperHasUnknownFixes(t *testing.T) {
+func TestFrozen_OldListHasUnknownFixes(t *testing.T) {
 	var a Response
 	a.Frozen.Packages = []model.PackageChange{{Name: "lib", From: "1", To: "2"}}
 	if got := a.frozen(false).Fixes; len(got) != 1 || got[0].Unknown == "" {
@@ -37,14 +36,14 @@ func TestFrozen_OldHelperHasUnknownFixes(t *testing.T) {
 }
 
 // answerStatus plays a root helper whose host has a platform.
-func answerStatus(l net.Listener, platform *atomic.Pointer[string]) {
+func answerStatus(l net.Listener, platform string) {
 	for {
 		conn, err := l.Accept()
 		if err != nil {
 			return
 		}
 		json.NewDecoder(conn).Decode(new(Request))
-		json.NewEncoder(conn).Encode(Response{Level: HelperLevel, Status: model.HostStatus{Platform: *platform.Load()}})
+		json.NewEncoder(conn).Encode(Response{Level: HelperLevel, Status: model.HostStatus{Platform: platform}})
 		conn.Close()
 	}
 }
@@ -55,18 +54,13 @@ func TestPackageManager_ClosedSettings(t *testing.T) {
 		h.Check(os.Chmod(system.ConfigFile, 0o600))
 		c := Open(host.Config{})
 		byRoot, _ := c.local.Status(h.Context()) // it fails later, on this empty host
-		var platform atomic.Pointer[string]
-		platform.Store(&byRoot.Platform)
 		l := hosttest.Must(net.Listen("unix", host.HelperSocket))
 		defer l.Close()
 		h.Check(os.Chmod(host.HelperSocket, 0o666))
-		go answerStatus(l, &platform)
+		go answerStatus(l, byRoot.Platform)
 		h.AsNobody(func() {
 			fakehost.Equal(h, patch.Platform(hosttest.Must(c.Status(h.Context())).Platform).HasRPMs(), true)
 			fakehost.Equal(h, hosttest.Must(c.PackageManager(h.Context())) == dnf.Manager{}, true)
-			platform.Store(new(""))
-			_, err := c.PackageManager(h.Context())
-			h.Fails(err, "permission denied, and the root helper is too old")
 		})
 	})
 }

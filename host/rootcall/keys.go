@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/deploy"
 	hostpatch "github.com/theseusd/theseus/host/patch"
 	"github.com/theseusd/theseus/host/records"
@@ -19,18 +18,7 @@ func (c Client) relayHostKeys(ctx context.Context, lists []model.KeyList) error 
 	if _, changed, err := c.local.HostKeys(lists); err != nil || !changed || c.local.Root != "" {
 		return nil // Status reports the error
 	}
-	a, err := c.onHost(ctx, Request{Operation: OpHostKeys, Lists: lists})
-	if a.Error != "" && a.Level < withholdLevel && !c.Enabled() { // such a helper uses the keys only on an enabled host
-		return nil
-	}
-	return err
-}
-
-func (c Client) followKeys(ctx context.Context, name string, lists []model.KeyList) error {
-	a, err := c.onService(ctx, name, Request{Operation: OpKeys, Lists: lists})
-	if a.fromOldHelper() {
-		return fmt.Errorf("the root helper is older than theseusd: %s", host.UpdateHelper)
-	}
+	_, err := c.onHost(ctx, Request{Operation: OpHostKeys, Lists: lists})
 	return err
 }
 
@@ -62,7 +50,7 @@ func (c Client) relayKeys(ctx context.Context, s records.Service, a records.Adop
 	remedy := s.PinAgain()
 	p, changed, err := deploy.TrustedKeys(s, a, lists)
 	if err == nil && changed {
-		if failure := c.followKeys(ctx, s.Name, lists); failure != nil {
+		if _, failure := c.onService(ctx, s.Name, Request{Operation: OpKeys, Lists: lists}); failure != nil {
 			remedy = "this host has not received the latest key list, because " + failure.Error()
 			p, _, err = deploy.TrustedKeys(s, a, nil)
 		}

@@ -23,24 +23,14 @@ import (
 const Protocol = 1
 
 // HelperLevel counts the extensions of Protocol. A helper refuses unknown fields in a request, so an
-// extension may only add operations, with their own request fields, and response fields. Level 1 adds
-// inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
-// the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
-// Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
-// Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
-// and undo-of of an order. Level 6 adds clients, review, keep-note and note. Level 7 adds attempt, outage and own-test.
+// extension may only add operations, with their own request fields, and response fields.
 // Level 8 observes the stop of an outage, and runs a migration at the service's own paths. Migrations need it.
 // It also adds delete-backups.
 const HelperLevel = wayBackLevel
 
 const (
-	systemLevel    = 2
-	wholeHostLevel = 3
-	runsLevel      = 4
-	withholdLevel  = 5
-	clientsLevel   = 6
-	attemptsLevel  = 7
-	wayBackLevel   = 8
+	oldestLevel  = 7 // of release 1.7; theseusd works with no helper below it
+	wayBackLevel = 8
 )
 
 // Operation names a method of Host or System.
@@ -146,7 +136,8 @@ type Request struct {
 	Checks manifest.CheckSelection `json:"checks,omitzero"`
 	Note   []byte                  `json:"note,omitempty"`
 
-	Attempt host.AttemptOrder `json:"attempt,omitzero"`
+	// Attempt is sent even if it is empty. A helper below oldestLevel does not know the field, and so executes nothing.
+	Attempt host.AttemptOrder `json:"attempt"`
 	Outage  host.OutageOrder  `json:"outage,omitzero"`
 	Backups []string          `json:"backups,omitempty"` // names
 }

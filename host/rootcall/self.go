@@ -32,9 +32,6 @@ func Identify(ctx context.Context, socket string) (Identity, error) {
 	return a.Identity, err
 }
 
-// ErrNoSelfUpgrade is the answer of a helper from before release 1.5.
-var ErrNoSelfUpgrade = errors.New("this root helper cannot replace itself")
-
 // UpgradeSelf has the root helper begin to install a package of Theseus; see host/self. A member that runs as
 // root needs the helper for this too.
 func (c Client) UpgradeSelf(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error {
@@ -43,9 +40,6 @@ func (c Client) UpgradeSelf(ctx context.Context, pkg io.ReaderAt, size int64, li
 		return err
 	}
 	q := Request{Operation: OpUpgradeSelf, Proof: proof, Lists: lists, Size: size, Limit: 15 * time.Minute}
-	a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
-	if a.Error != "" && a.Level < withholdLevel {
-		return ErrNoSelfUpgrade
-	}
+	_, err = c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
 	return err
 }

@@ -84,18 +84,11 @@ func (c Client) Probe(ctx context.Context, service string) (host.Probe, error) {
 		return host.Probe{}, err
 	}
 	a, err := c.onService(ctx, service, Request{Operation: OpProbe, Limit: v.Current.Manifest.ProbeLimit() + records.SystemdLimit})
-	if err == nil && a.Level == 0 {
-		completeOld(ctx, &a.Probe, v.Current.Manifest)
-	}
 	return a.Probe, err
 }
 
 func (c Client) TryClients(ctx context.Context, service string, checks manifest.CheckSelection) (manifest.CheckReport, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpClients, Checks: checks})
-	if a.Error != "" && a.Level < clientsLevel {
-		const why = "the root helper is older than theseusd: install the deb or rpm of the cluster's version"
-		return manifest.CheckReport{Unknown: why, Unsupported: true}, nil
-	}
 	return a.Clients, err
 }
 
@@ -110,21 +103,11 @@ func (c Client) Drift(ctx context.Context, service string) ([]string, error) {
 
 func (c Client) Inspect(ctx context.Context, name, image string) (host.Inspection, error) {
 	a, err := c.onService(ctx, name, Request{Operation: OpInspect, Image: image})
-	s := c.local.Service(name)
-	if a.fromOldHelper() {
-		a.Inspection, err = deploy.InspectForOld(ctx, s, image)
-	}
-	if err == nil && a.Level < systemLevel {
-		deploy.AddUnknownCommands(s, &a.Inspection, image)
-	}
 	return a.Inspection, err
 }
 
 func (c Client) Log(ctx context.Context, service string) (model.LogExcerpt, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpLog})
-	if a.fromOldHelper() {
-		return model.LogExcerpt{}, nil
-	}
 	return cmp.Or(a.Excerpt, legacy.LogExcerpt(a.Log)), err
 }
 
@@ -192,13 +175,8 @@ func (c Client) Hold(ctx context.Context, service string) error {
 	return err
 }
 
-// HandOver implements host.System. A root helper below systemLevel does not support successors, so it is asked to
-// run the hand-over command without them.
 func (c Client) HandOver(ctx context.Context, service, image string, to host.Successors) (host.Result, error) {
 	q := Request{Operation: OpHandOver, Image: image, Successors: to.Addresses, Done: to.Done, MayStrand: to.MayStrand}
 	a, err := c.onService(ctx, service, q)
-	if a.Error != "" && a.Level < systemLevel {
-		return c.Run(ctx, service, image, manifest.HandOver)
-	}
 	return a.Result, err
 }

@@ -2,7 +2,6 @@ package rootcall
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -22,7 +21,6 @@ import (
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
-	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -38,7 +36,7 @@ func (c Client) unused() bool {
 
 func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
 	s, err := c.status(ctx)
-	if s.Platform == "" { // the root helper is older, or has not answered
+	if s.Platform == "" { // the root helper has not answered
 		s.Platform = string(c.local.Platform())
 	}
 	return s, err
@@ -55,8 +53,6 @@ func (c Client) PackageManager(ctx context.Context) (pkgmgr.Manager, error) {
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w, and %w", readErr, err)
-	case s.Platform == "":
-		return nil, fmt.Errorf("%w, and the root helper is too old to tell its package-manager: %s", readErr, host.UpdateHelper)
 	case patch.Platform(s.Platform).HasRPMs():
 		return dnf.Manager{}, nil
 	}
@@ -69,15 +65,6 @@ func (c Client) status(ctx context.Context) (model.HostStatus, error) {
 	}
 	a, err := c.onHost(ctx, Request{Operation: OpStatus})
 	s := a.Status
-	if err == nil && a.Level < wholeHostLevel {
-		s.Warnings = append(s.Warnings, partialHelper+": "+host.UpdateHelper)
-	}
-	if err == nil && a.Level < runsLevel {
-		s.Fixes = pkgmgr.UnknownCVEs(s.Packages, readsNoFixes)
-		if s.Enabled {
-			s.RefreshError = "the root helper is too old for a daily refresh: " + host.UpdateHelper
-		}
-	}
 	if s.Enabled && disk.Exists(c.local.Root+hostpatch.HostKeysFile) { // checked here, because the root helper may read files that theseusd cannot
 		if _, _, err := c.local.HostKeys(nil); err != nil {
 			s.Warnings = append(s.Warnings, "its keys for packages of debs are not updated from key lists, so revocations do not apply to them: "+err.Error())
@@ -96,17 +83,6 @@ func (c Client) Check(ctx context.Context, order model.HostRun) ([]model.Finding
 		return c.local.Check(ctx, order)
 	}
 	a, err := c.onHost(ctx, Request{Operation: OpCheck, Order: order})
-	if err == nil && a.Level < runsLevel && c.local.KeepsOldVersions() {
-		return []model.Finding{{Name: service.FindingHelper, Severity: model.Hard,
-			What: "the root helper is too old for the setting undo in host.yaml", Remedy: host.UpdateHelper}}, nil
-	}
-	if err == nil && a.Level < wholeHostLevel {
-		f := model.Finding{Name: service.FindingHelper, Severity: model.Advice, What: partialHelper, Remedy: host.UpdateHelper}
-		if order.RestartOthers {
-			f.Severity = model.Hard
-		}
-		a.Findings = append(a.Findings, f)
-	}
 	return a.Findings, err
 }
 
@@ -115,9 +91,6 @@ func (c Client) Condition(ctx context.Context) (condition.Condition, error) {
 		return condition.Condition{Unknown: "the host is not enabled"}, nil
 	}
 	a, err := c.onHost(ctx, Request{Operation: OpCondition})
-	if a.Error != "" && a.Level < wholeHostLevel {
-		return condition.Condition{Unknown: "the root helper is older than theseusd"}, nil
-	}
 	return a.Condition, err
 }
 
@@ -126,10 +99,6 @@ func (c Client) OwnTest(ctx context.Context) (host.OwnTest, error) {
 		return host.OwnTest{}, nil
 	}
 	a, err := c.onHost(ctx, Request{Operation: OpOwnTest})
-	if a.Error != "" && a.Level < attemptsLevel { // an older helper runs the command only as a part of the condition
-		now, err := c.Condition(ctx)
-		return host.OwnTest{Passed: err == nil && now.Unknown+now.Unhealthy == "", Failure: now.Unhealthy}, err
-	}
 	return a.OwnTest, err
 }
 
@@ -143,21 +112,12 @@ func (c Client) RestartOthers(ctx context.Context) (host.Result, error) {
 const freezeLimit = 7 * 24 * time.Hour
 
 func (c Client) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (host.Frozen, error) {
-	if err := c.checkKeeps(ctx, run, keep); err != nil {
-		return host.Frozen{}, err
-	}
-	if len(order.Packages) > 0 && !c.direct() { // a helper below clientsLevel takes only some binaries of a source
-		order.Packages = slices.Concat(order.Packages, c.local.Binaries(ctx, order.Packages))
-	}
 	a, err := c.onHost(ctx, Request{Operation: OpFreeze, Run: run, Keep: keep, Order: order, Limit: freezeLimit})
 	return a.frozen(order.Undo), err
 }
 
 func (c Client) FreezeDebs(ctx context.Context, run string, keep []string, pkg io.ReaderAt, size int64,
 	lists []model.KeyList) (host.Frozen, error) {
-	if err := c.checkKeeps(ctx, run, keep); err != nil {
-		return host.Frozen{}, err
-	}
 	p, proof, err := deploy.OpenPackage(ctx, pkg, size)
 	if err != nil {
 		return host.Frozen{}, err
@@ -171,7 +131,16 @@ func (c Client) FreezeDebs(ctx context.Context, run string, keep []string, pkg i
 	return a.frozen(false), err
 }
 
-func (c Client) Withhold(ctx context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error {
+// frozen returns the list of a patch. One that a release before 1.4 has stored has no CVE ids, so they are unknown.
+func (a Response) frozen(undo bool) host.Frozen {
+	f := a.Frozen
+	if !f.FixesRead && !undo {
+		f.Fixes = pkgmgr.UnknownCVEs(f.Packages, "an earlier release has begun the patch, and has read no CVE ids")
+	}
+	return f
+}
+
+func (c Client) Withhold(ctx context.Context, run string, list []model.PackageVersion, _ []model.PackageChange) error {
 	if !c.Enabled() || c.local.Root != "" { // such a host installs nothing
 		return nil
 	}
@@ -180,38 +149,22 @@ func (c Client) Withhold(ctx context.Context, run string, list []model.PackageVe
 			return nil
 		}
 	}
-	a, err := c.onHost(ctx, Request{Operation: OpWithhold, Run: run, Withheld: list})
-	if a.Error != "" && a.Level < withholdLevel {
-		return c.refuseWithheld(ctx, list, planned)
-	}
-	if err == nil && a.Level < clientsLevel && run != "" {
-		return c.withholdBinaries(ctx, run, list, planned)
-	}
+	_, err := c.onHost(ctx, Request{Operation: OpWithhold, Run: run, Withheld: list})
 	return err
 }
 
 func (c Client) Review(ctx context.Context, run string) (host.Review, error) {
 	a, err := c.onHost(ctx, Request{Operation: OpReview, Run: run, Limit: hostpatch.RefreshLimit})
-	if a.Error != "" && a.Level < clientsLevel {
-		return host.Review{Unknown: "the root helper is older than theseusd: " + host.UpdateHelper}, nil
-	}
 	return a.Review, err
 }
 
 func (c Client) KeepNote(ctx context.Context, note []byte) error {
-	_, err := c.onNote(ctx, Request{Operation: OpKeepNote, Note: note})
+	_, err := c.onHost(ctx, Request{Operation: OpKeepNote, Note: note})
 	return err
 }
 
 func (c Client) Note(ctx context.Context) ([]byte, error) {
-	return c.onNote(ctx, Request{Operation: OpNote})
-}
-
-func (c Client) onNote(ctx context.Context, q Request) ([]byte, error) {
-	a, err := c.onHost(ctx, q)
-	if a.Error != "" && a.Level < clientsLevel {
-		return nil, fmt.Errorf("%w: the root helper is too old to keep a note: %s", errors.ErrUnsupported, host.UpdateHelper)
-	}
+	a, err := c.onHost(ctx, Request{Operation: OpNote})
 	return a.Note, err
 }
 

@@ -12,9 +12,6 @@ import (
 // UnknownField reports whether a member has refused a request because it does not know one of its fields.
 func UnknownField(message string) bool { return strings.Contains(message, "unknown field") }
 
-// UnknownOperation reports whether a root helper has refused a request because it does not know the operation.
-func UnknownOperation(message string) bool { return strings.Contains(message, "has no operation") }
-
 var manifestField = lazyregexp.New(`manifest\.yaml, line \d+, (field "[a-z-]+")`)
 
 // UnreadField returns the manifest field for which a root helper has refused a package, as in `field "version"`,

@@ -2,7 +2,6 @@ package self
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/theseusd/theseus/host/disk"
 	hostpatch "github.com/theseusd/theseus/host/patch"
-	"github.com/theseusd/theseus/host/rootcall"
 	hostself "github.com/theseusd/theseus/host/self"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/lease"
@@ -185,8 +183,6 @@ func (w *RootWatcher) call(ctx context.Context, version string) error {
 func (w *RootWatcher) progress(l lag) string {
 	again := "; the member tries again within an hour; or " + w.byHand(l)
 	switch err := w.last.err; {
-	case errors.Is(err, rootcall.ErrNoSelfUpgrade):
-		return w.byHand(l)
 	case model.KindOf(err) == model.Conflict:
 		return "the member waits, because " + err.Error()
 	case model.KindOf(err) == model.Malformed: // the new programs do not work, so nobody should install them

@@ -14,9 +14,6 @@ import (
 	"github.com/theseusd/theseus/model/release"
 )
 
-// firstCapable precedes the first release whose helper can replace itself, and its pre-releases.
-const firstCapable = "1.5.0-0"
-
 // programs reads the versions of root's programs, each time that a file has changed. It is safe for concurrent use.
 type programs struct {
 	root string
@@ -77,9 +74,9 @@ func (p *programs) look(target string) lag {
 	return l
 }
 
-// wantsPackage reports whether the helper has work that it is able to do.
+// wantsPackage reports whether the helper has work to do.
 func (l lag) wantsPackage() bool {
-	return l.unfinished || l.helper != "" && !release.Older(l.helper, firstCapable)
+	return l.unfinished || l.helper != ""
 }
 
 // String names the older programs, or returns "".

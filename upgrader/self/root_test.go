@@ -105,9 +105,9 @@ func TestWatcher_Obstacles(t *testing.T) {
 		"run `sudo theseus setup --self-upgrade`": func(f *fixture) { os.Remove(f.Root + hostpatch.HostKeysFile) },
 		"does not have that package":              func(f *fixture) { f.picture.Upgrade = nil },
 		"waits for the end of the host's turn":    func(f *fixture) { f.picture.Maintenance = &model.Maintenance{Member: "n1"} },
-		"1.6.0: run `sudo apt-get install ./theseus_1.6.0-1_*.deb`": func(f *fixture) {
+		"or run `sudo apt-get install ./theseus_1.6.0-1_*.deb`": func(f *fixture) {
 			f.put("/var/lib/dpkg/info/theseus.list", "")
-			f.install("1.4.0")
+			os.Remove(f.Root + hostpatch.HostKeysFile)
 		},
 		"1.6.0: run `sudo install theseus /usr/local/bin/theseus`": func(f *fixture) {
 			f.install("1.6.0")

@@ -3,14 +3,13 @@ package turn
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"time"
 
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
 )
 
-// rootCopy holds the records that must outlast the data directory, which a restore replaces. An old root helper keeps none.
+// rootCopy holds the records that must outlast the data directory, which a restore replaces.
 type rootCopy struct {
 	Ran     ran     `json:"ran"`
 	Watches watches `json:"watches"`
@@ -62,7 +61,7 @@ func (k *Keeper) recallFromRoot(ctx context.Context) error {
 		return nil
 	}
 	note, err := k.System.Note(ctx)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+	if err != nil {
 		return err
 	}
 	var c rootCopy

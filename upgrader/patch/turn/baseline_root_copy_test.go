@@ -1,7 +1,6 @@
 package turn
 
 import (
-	"errors"
 	"fmt"
 	"syscall"
 	"testing"
@@ -26,8 +25,7 @@ func TestSaveWithRoot_RetriesAfterPause(t *testing.T) {
 		}
 		return fmt.Sprint(saved)
 	}, rig.Cases{
-		"no failure":                    {Edit: rig.AsIs, Want: "[true false false]"},
-		"a full disk":                   {Edit: fails(syscall.ENOSPC), Want: "[false false true]"},
-		"a helper that is then updated": {Edit: fails(errors.ErrUnsupported), Want: "[false false true]"},
+		"no failure":  {Edit: rig.AsIs, Want: "[true false false]"},
+		"a full disk": {Edit: fails(syscall.ENOSPC), Want: "[false false true]"},
 	})
 }

@@ -1,7 +1,6 @@
 package turn
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -20,7 +19,7 @@ import (
 func earlyStops(n host.Needs) map[string]string {
 	reasons := map[string]string{}
 	for _, service := range without(n.Restart, n.Late) {
-		reasons[service] = cmp.Or(n.Early[service], "the root helper is older than theseusd")
+		reasons[service] = n.Early[service]
 	}
 	return reasons
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
 )
@@ -19,7 +18,7 @@ func TestHostInstall_LateOrEarly(t *testing.T) {
 		"late":                   {rig.All(affected, late), "shield [db], ok"},
 		"unaffected":             {late, "ok"},
 		"only for the reboot":    {rig.All(late, rebootNeed(model.NeedYes)), "shield [db], ok"},
-		"an older helper":        {affected, "stop db, ok"},
+		"early":                  {affected, "stop db, ok"},
 		"stopped by release 1.4": {rig.All(affected, late, stoppedDB), "stop db, ok"},
 		"unhealthy":              {rig.All(affected, late, rig.Sick("db"), rig.Ignores(model.IgnoreUnhealthy)), "stop db, ok"},
 	})
@@ -33,10 +32,4 @@ func TestPrepareLateStop_RepeatsPassingDrain(t *testing.T) {
 		r.Must(turnOf(r).prepareLateStop(r.Ctx))
 		return strings.Join(j.Drained, " ")
 	}, rig.Cases{"it lasts": {rig.AsIs, "db"}, "a checkpoint": {func(r *rig.Rig) { r.Services[0].Recipe = "postgresql" }, ""}})
-}
-
-func TestEarlyStops_OlderHelper(t *testing.T) {
-	if got := earlyStops(host.Needs{Restart: []string{"db"}}); !strings.Contains(got["db"], "older") {
-		t.Errorf("got %v", got)
-	}
 }

@@ -45,7 +45,7 @@ func (a *Agent) withheldFrom(q planRequest) (byHand, failed []model.PackageVersi
 	return byHand, failed, err
 }
 
-// freezeUpdates fixes the updates of a patch, without the withheld versions. id is "" in a dry run. A root helper that is too old
+// freezeUpdates fixes the updates of a patch, without the withheld versions. id is "" in a dry run. A host that refuses
 // to leave them out causes an error, or a finding if only failures have withheld them.
 func (a *Agent) freezeUpdates(ctx context.Context, id string, keep []string, q planRequest) (f host.Frozen, _ []model.Finding, err error) {
 	if id == "" { // a version may just have been withheld; a run's own record is later than that
