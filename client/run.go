@@ -9,14 +9,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Runs returns the open runs and the recent ones, newest first. A member of an older release answers with status 404.
+// Runs returns the open runs and the recent ones, newest first.
 func (c *Client) Runs(ctx context.Context, consistent bool) (all []model.Run, err error) {
 	_, err = c.Read(ctx, "runs", url.Values{"consistent": {strconv.FormatBool(consistent)}}, &all)
 	return all, err
 }
 
 // ForRun is like ForUpgrade for the run with an ID, from [model.Run] or Upgrade.ID. Upgrade and a Follower show that run
-// even once it is in the history. An empty ID, as from a member of an older release, binds to no run.
+// even once it is in the history. An empty ID binds to no run.
 func (c *Client) ForRun(id string) *Client {
 	bound := *c
 	bound.run = id

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/target"
 )
 
@@ -23,10 +22,9 @@ func (c *Client) ForUpgrade(archive string) *Client {
 	return &bound
 }
 
-// act sends a request that acts on an upgrade, and names the upgrade in a header. Members of
-// older releases ignore the header, so the record is also read just before.
+// act sends a request that acts on an upgrade, and names the upgrade in a header.
 func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
-	name, err := c.recheck(ctx)
+	name, err := c.target(ctx)
 	if err != nil {
 		return answer{}, err
 	}
@@ -43,33 +41,23 @@ func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
 	return a, decode(r.path, a.body, into)
 }
 
-// recheck returns the name of the upgrade to act on, or "" if there is none. With "", the request is still
+// target returns the name of the upgrade to act on, or "" if there is none. With "", the request is still
 // sent: the member reports that there is no upgrade, or drops the upload in progress.
-func (c *Client) recheck(ctx context.Context) (name string, err error) {
-	if c.run != "" { // a member of an older release refuses an ID
-		return c.run, nil
+func (c *Client) target(ctx context.Context) (name string, err error) {
+	if bound := cmp.Or(c.run, c.upgrade); bound != "" {
+		return bound, nil
 	}
 	u, err := c.status(ctx, url.Values{"consistent": {"true"}}, http.Header{"Cache-Control": {"no-cache"}})
-	upload := beingStaged(u, err)
 	switch {
 	case err != nil && !missing(err):
 		return "", err
-	case c.upgrade == "" && upload != "":
+	case beingStaged(u, err) != "":
 		return "", nil
-	case upload != "":
-		return "", c.conflict(target.Mismatch(c.upgrade, "an upload", upload))
-	case c.replaced(u):
-		return "", c.conflict(target.Mismatch(c.upgrade, u.To, u.Archive))
 	}
-	return cmp.Or(c.upgrade, u.Archive), nil
+	return u.Archive, nil
 }
 
 // replaced reports whether c is bound to an upgrade other than u.
 func (c *Client) replaced(u Upgrade) bool {
 	return c.upgrade != "" && u.Archive != "" && u.Archive != c.upgrade
-}
-
-// conflict wraps err as the 409 that a member would return.
-func (c *Client) conflict(err error) error {
-	return &Refusal{c.Endpoint(), &model.Error{Model: "system", Key: "upgrade", Type: string(model.Conflict), Messages: []string{err.Error()}, Code: http.StatusConflict}}
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// olderMember ignores the header that names an upgrade, as earlier releases do. It always reports package
+// namingMember refuses an action that names another upgrade than the recorded one. It always reports package
 // "sha256:a" as staged, whichever upgrade is recorded.
-type olderMember struct {
+type namingMember struct {
 	mu       sync.Mutex
 	onRecord string
 	named    []string // the header of each action
 }
 
-func (m *olderMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (m *namingMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/stage") {
@@ -30,12 +30,18 @@ func (m *olderMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.Method != http.MethodGet {
-		m.named = append(m.named, r.Header.Get("X-Theseus-Upgrade"))
+		name := r.Header.Get("X-Theseus-Upgrade")
+		if name != "" && name != m.onRecord {
+			w.WriteHeader(http.StatusConflict)
+			fmt.Fprint(w, `{"Messages":["the cluster has another upgrade"],"Code":409}`)
+			return
+		}
+		m.named = append(m.named, name)
 	}
 	fmt.Fprintf(w, `{"Params":{"status":"working","archive":%q,"to-version":"1.1.0"}}`, m.onRecord)
 }
 
-func (m *olderMember) client(t *testing.T) *Client {
+func (m *namingMember) client(t *testing.T) *Client {
 	t.Helper()
 	server := httptest.NewTLSServer(m)
 	t.Cleanup(server.Close)
@@ -62,11 +68,11 @@ func isConflict(err error) bool {
 }
 
 func TestActions_SendUpgradeHeader(t *testing.T) {
-	m := &olderMember{onRecord: "sha256:b"}
+	m := &namingMember{onRecord: "sha256:b"}
 	c := m.client(t)
 	for i, err := range allActions(t, c.ForUpgrade("sha256:a")) {
 		if !isConflict(err) || len(m.named) > 0 {
-			t.Fatalf("action %d for another upgrade: %v; sent: %v", i, err, m.named)
+			t.Fatalf("action %d for another upgrade: %v; accepted: %v", i, err, m.named)
 		}
 	}
 	if err := errors.Join(allActions(t, c)...); err != nil || !slices.Equal(m.named, slices.Repeat([]string{"sha256:b"}, 7)) {
@@ -75,7 +81,7 @@ func TestActions_SendUpgradeHeader(t *testing.T) {
 }
 
 func TestStart_RefusedIfStagedPackageWasReplaced(t *testing.T) {
-	m := &olderMember{onRecord: "sha256:b"}
+	m := &namingMember{onRecord: "sha256:b"}
 	c := m.client(t)
 	if _, _, err := c.Stage(t.Context(), strings.NewReader("a"), 1); err != nil {
 		t.Fatal(err)
@@ -86,7 +92,7 @@ func TestStart_RefusedIfStagedPackageWasReplaced(t *testing.T) {
 }
 
 func TestFollower_UpgradeReplaced(t *testing.T) {
-	m := &olderMember{onRecord: "sha256:a"}
+	m := &namingMember{onRecord: "sha256:a"}
 	_, err := Follower{Client: m.client(t), Every: time.Millisecond, Silence: time.Hour,
 		Until: func(u Upgrade) bool { return u.Archive == "sha256:b" },
 		See: func(Upgrade) {

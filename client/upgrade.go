@@ -242,18 +242,18 @@ type Upgrade struct {
 	Index uint64          `json:"-"` // log index of the read; 0 if unknown
 	Ahead time.Duration   `json:"-"` // how far the member's clock is ahead of the local one; all times use the member's clock
 
-	// ID identifies the run; older servers leave it empty. Past is set once the run is in the history.
+	// ID identifies the run. Past is set once the run is in the history.
 	ID   string `json:"id,omitempty"`
 	Past bool   `json:"past,omitempty"`
-	// Kind is such as "upgrade", "service-upgrade", "service-restart" or "hosts". Older servers leave it empty.
+	// Kind is such as "upgrade", "service-upgrade", "service-restart" or "hosts".
 	Kind string `json:"kind,omitempty"`
 	// Selection is as in [model.Run], and Superseded as in [model.Bake].
 	Selection  map[string]string `json:"selection,omitempty"`
 	Superseded []string          `json:"superseded,omitempty"`
-	// Flags holds the other options that differ from their defaults, such as "--deadline 5m". Older servers leave it empty.
+	// Flags holds the other options that differ from their defaults, such as "--deadline 5m".
 	Flags []string `json:"flags,omitempty"`
 
-	// Service is the package's name: "theseus" or that of a service. Older servers leave it empty.
+	// Service is the package's name: "theseus" or that of a service.
 	Service string `json:"service"`
 	// Point is nil unless the upgrade of a service has a point of no return.
 	Point *PointOfNoReturn `json:"point-of-no-return"`

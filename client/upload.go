@@ -143,8 +143,7 @@ func tooLargeForProxy(err error) bool {
 	return errors.As(err, &e) && e.Code == http.StatusRequestEntityTooLarge && e.Type == notTheseus
 }
 
-// received returns how many bytes of the package the cluster has. It returns 0 for a server that
-// cannot resume.
+// received returns how many bytes of the package the cluster has.
 func (w *upload) received(ctx context.Context) (int64, error) {
 	asked := *w.ask[0]
 	if w.heard || len(w.ask) > 1 {
@@ -152,8 +151,7 @@ func (w *upload) received(ctx context.Context) (int64, error) {
 	}
 	var got struct{ Size int64 }
 	_, err := asked.Read(ctx, "system/upgrade/stage", url.Values{"sha256": {w.Digest}}, &got)
-	var refused *model.Error
-	if errors.As(err, &refused) && (refused.Code == http.StatusNotFound || refused.Code == http.StatusMethodNotAllowed) {
+	if missing(err) { // no member has any part
 		return 0, nil
 	}
 	if err == nil && (got.Size < 0 || got.Size > w.Size) {

@@ -23,8 +23,8 @@ import (
 //
 // PATH is relative to /api/v3. Responses to the same request are played in order, and the last one repeats.
 // "drop" closes the connection. $URL in a body is replaced with the server's URL. RECHECK in place of the
-// method and path matches the status read that precedes an action; without such a line, that read finds no
-// upgrade.
+// method and path matches the status read that precedes an action. The list of requests leaves out that read,
+// and the read of the features with which every command begins.
 type recording struct {
 	*httptest.Server
 	dir string
@@ -32,6 +32,14 @@ type recording struct {
 	mu    sync.Mutex
 	lines []string
 	asked []string // a line per request: method, path, login, body
+}
+
+// usualAnswers are given to requests for which a recording has no line.
+var usualAnswers = map[string]string{
+	"RECHECK":                    `404 {"Model":"system","Messages":["nothing is staged"],"Code":404}`,
+	"GET /features":              `200 [{"name":"migration-record"}]`,
+	"GET /hosts/status":          `200 {}`,
+	"GET /runs?consistent=false": `200 []`,
 }
 
 func play(t interface{ Fatal(...any) }, dir string) *recording {
@@ -64,11 +72,8 @@ func (r *recording) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		who += " confirming:" + shown
 	}
 	line := r.next(key, fmt.Sprintf("%s %s %s", key, who, digest(body)))
-	if key == "RECHECK" && line == "" {
-		line = `404 {"Model":"system","Messages":["nothing is staged"],"Code":404}`
-	}
-	if key == "GET /hosts/status" && line == "" {
-		line = `404 {"Messages":["an earlier release has no such route"],"Code":404}`
+	if line == "" {
+		line = usualAnswers[key]
 	}
 	status, answer, _ := strings.Cut(line, " ")
 	code, err := strconv.Atoi(status)
@@ -108,7 +113,7 @@ func digest(body []byte) string {
 func (r *recording) next(key, asked string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if key != "RECHECK" {
+	if key != "RECHECK" && key != "GET /features" {
 		r.asked = append(r.asked, strings.TrimSpace(asked))
 	}
 	found, at, more := "", -1, false

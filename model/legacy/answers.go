@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
-	"github.com/theseusd/theseus/model"
 )
 
 // This file reads the answers of members and root helpers that run an earlier release.
@@ -21,20 +20,4 @@ func UnreadField(message string) string {
 		return m[1]
 	}
 	return ""
-}
-
-var (
-	runnerLine  = lazyregexp.New(`^\S+ \S+( begins$| continues from |: done$|: ended, to continue from )`)
-	failureLine = lazyregexp.New(`^\S+ \S+: failed: `)
-)
-
-// JobLine infers the element of Job.LogKinds for a line of Job.Log.
-func JobLine(line string) model.JobLine {
-	switch {
-	case runnerLine.MatchString(line):
-		return model.JobLineRunner
-	case failureLine.MatchString(line):
-		return model.JobLineFailure
-	}
-	return model.JobLineNote
 }

@@ -39,7 +39,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 func dismissCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("dismiss", "Accept what has been missing since a restore", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			err := cli.TooNew(api.DismissRestoreGaps(c.Context()), "`theseus backup dismiss`")
+			err := api.DismissRestoreGaps(c.Context())
 			return a.Tell(err, "`theseus status` no longer names what the restore has left out, or left unchecked")
 		})
 	})
@@ -95,7 +95,7 @@ func (e *unfetchedError) Unwrap() error { return e.error }
 
 // Advice says where the backup is.
 func (e *unfetchedError) Advice() string {
-	return fmt.Sprintf("backup %s was created and is stored on %s; no file was written: `theseus backup get %s FILE` fetches it", e.made.Name, whereBackup(e.made), e.made.Name)
+	return fmt.Sprintf("backup %s was created and is stored on %s; no file was written: `theseus backup get %s FILE` fetches it", e.made.Name, strings.Join(e.made.Copies, ", "), e.made.Name)
 }
 
 func getCommand(a *cli.App) *cobra.Command {
@@ -221,7 +221,7 @@ func restore(a *cli.App, c *cobra.Command, api *client.Client, path string) erro
 func backupsTable(w io.Writer, list model.BackupList) {
 	table.Head(w, "NAME", "MADE", "VERSION", "SIZE", "STORED ON", "BY", "REASON")
 	for _, b := range list.Backups {
-		table.Row(w, b.Name, table.Seconds(b.Made), b.Version, table.Size(b.Size), whereBackup(b), b.By, b.Reason)
+		table.Row(w, b.Name, table.Seconds(b.Made), b.Version, table.Size(b.Size), strings.Join(b.Copies, ", "), b.By, b.Reason)
 	}
 	for _, name := range list.Silent {
 		if cause := list.Errors[name]; cause != "" {
@@ -238,16 +238,8 @@ func backupTable(w io.Writer, b model.Backup) {
 	table.Row(w, "version", b.Version)
 	table.Row(w, "size", table.Size(b.Size))
 	table.Row(w, "sha256", b.SHA256+" (without the last line)")
-	table.Row(w, "stored on", whereBackup(b))
+	table.Row(w, "stored on", strings.Join(b.Copies, ", "))
 	table.Optional(w, "no copy", b.Alone)
-}
-
-// whereBackup lists the members that store a backup. Older servers report only one, by ID.
-func whereBackup(b model.Backup) string {
-	if len(b.Copies) == 0 {
-		return b.Member
-	}
-	return strings.Join(b.Copies, ", ")
 }
 
 func backedUpTable(w io.Writer, c model.BackupContents) {

@@ -150,10 +150,7 @@ func joinTokenCommand(a *cli.App) *cobra.Command {
 		if *uses <= 0 {
 			return cli.Usage(c, fmt.Errorf("uses %d: expected more than 0", *uses))
 		}
-		ask := map[string]any{"ttl": ttl.String()}
-		if c.Flags().Changed("uses") { // older members do not know this field
-			ask["uses"] = *uses
-		}
+		ask := map[string]any{"ttl": ttl.String(), "uses": *uses}
 		return a.With(c, func(api *client.Client) error {
 			var raw json.RawMessage
 			if _, err := api.Write(c.Context(), "POST", "system/consensus/tokens", ask, &raw); err != nil {
@@ -213,7 +210,7 @@ func removeCommand(a *cli.App) *cobra.Command {
 			if err := a.Tell(err, "removed %s", args[0]); err != nil {
 				return err
 			}
-			return a.Tell(nil, "if it was a voter, it held the key of the API's CA, so a new CA is created (below protocol level 6, once the upgrade is completed): theseus system ha ca shows what to do")
+			return a.Tell(nil, "if it was a voter, it held the key of the API's CA, so a new CA is created: theseus system ha ca shows what to do")
 		})
 	})
 }
@@ -231,7 +228,7 @@ host is out, or if the voters would have no quorum afterwards. If it is interrup
 		}
 		return a.With(c, func(api *client.Client) error {
 			_, err := api.Write(c.Context(), "PUT", client.Path("system", "consensus", "node", name, "role"), map[string]string{"role": role}, nil)
-			return a.Tell(cli.TooNew(err, "a way to change roles"), "%s has the role %s; theseus system ha peers shows the voters", name, role)
+			return a.Tell(err, "%s has the role %s; theseus system ha peers shows the voters", name, role)
 		})
 	}
 	return c

@@ -17,7 +17,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 )
 
 // restartSilence is how long the endpoint may be unreachable. It is longer than the cluster waits for a
@@ -50,9 +49,6 @@ The restart is a job, and continues without this command; theseus jobs cancel st
 func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []string) error {
 	var j model.Job
 	_, err := api.Write(c.Context(), http.MethodPost, "system/restart", map[string][]string{"ignore": append([]string{}, ignore...)}, &j)
-	if cli.Answered("", http.StatusNotFound, http.StatusMethodNotAllowed)(err) {
-		return model.Problemf(model.NotFound, "%s runs a release without rolling restarts: restart each member with its supervisor, after `theseus system ha safe-to-stop NAME`", api.Endpoint())
-	}
 	if err != nil {
 		return cli.GaveUp(c.Context(), cli.Misread(c, err), "the restart may have been started: see theseus jobs list")
 	}
@@ -84,8 +80,6 @@ func restartLine(j model.Job, i int) string {
 	var kind model.JobLine
 	if k := i - len(j.Log) + len(j.LogKinds); k >= 0 {
 		kind = j.LogKinds[k]
-	} else {
-		kind = legacy.JobLine(j.Log[i])
 	}
 	switch kind {
 	case model.JobLineRunner:

@@ -131,15 +131,6 @@ func (s *logSource) fetch(ctx context.Context, api *client.Client) {
 	if s.err == nil {
 		s.query.After, s.query.Limit = s.log.Next, 0
 	}
-	s.err = olderEndpoint(s.err, "`GET /api/v3/logs` returns the lines since the member started")
-}
-
-// olderEndpoint explains the error that an older release returns for a route that it lacks.
-func olderEndpoint(err error, remedy string) error {
-	if e, is := errors.AsType[*model.Error](err); is && e.Code == http.StatusNotFound && slices.Equal(e.Messages, []string{"Not Found"}) {
-		return model.Problemf(model.Conflict, "the endpoint runs an older release without this command: use --via with an upgraded member; %s", remedy)
-	}
-	return err
 }
 
 // first prints the newest lines of all members. It fails if none answers.

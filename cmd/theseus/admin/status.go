@@ -123,7 +123,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	a.Remember(peers)
 	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
 	o.NeedsOperator = info.NeedsOperator
-	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // a 404 is fine: earlier releases have no services
+	if o.Services, err = api.Services(c.Context()); err != nil {
 		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
 	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // skipped if the services failed: a stopped store would refuse this too, after slow retries
 		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
@@ -152,13 +152,11 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	o.causes = shown.AllCauses()
 	o.eventful = shown.Ended() || len(o.causes) > 0
 	o.count(peers, up.Nodes)
-	if up.ID != "" { // an older release has only that run
-		all, err := api.Runs(c.Context(), false)
-		if err != nil {
-			o.Issues = append(o.Issues, "the runs could not be listed: "+err.Error())
-		}
-		o.Runs = slices.DeleteFunc(all, func(r model.Run) bool { return !r.Open })
+	all, err := api.Runs(c.Context(), false)
+	if err != nil {
+		o.Issues = append(o.Issues, "the runs could not be listed: "+err.Error())
 	}
+	o.Runs = slices.DeleteFunc(all, func(r model.Run) bool { return !r.Open })
 	ofAllHosts := run.ViewOf(up).Traits().Versioned && len(up.Selection) == 0
 	if up.Status != "working" || !ofAllHosts { // an upgrade of all hosts explains its unhealthy instances itself
 		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
@@ -177,14 +175,13 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	return o, nil
 }
 
-// maintenanceOf describes the maintenance of each host with a service. Older releases do not mark those, so it also asks about
-// unhealthy hosts. It does not use the list of hosts, which waits for their package managers.
+// maintenanceOf describes the maintenance of each host with a service. It does not use the list of hosts,
+// which waits for their package managers.
 func maintenanceOf(ctx context.Context, api *client.Client, services []model.Service) (all []string) {
 	asked := map[string]bool{}
 	for _, s := range services {
 		for _, host := range s.Members {
-			inService := host.Healthy && !host.InMaintenance
-			if inService || asked[host.Name] {
+			if !host.InMaintenance || asked[host.Name] {
 				continue
 			}
 			asked[host.Name] = true
@@ -210,7 +207,7 @@ func describeMaintenance(host string, m model.Maintenance) string {
 // restartInProgress returns the rolling restart that is in progress, or nil.
 func restartInProgress(ctx context.Context, api *client.Client) (*restartSummary, error) {
 	var jobs []model.Job
-	if _, err := api.Read(ctx, "jobs", nil, &jobs); err != nil && !cli.Answered("", http.StatusNotFound)(err) {
+	if _, err := api.Read(ctx, "jobs", nil, &jobs); err != nil {
 		return nil, err
 	}
 	for _, j := range jobs {

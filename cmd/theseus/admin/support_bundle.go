@@ -70,7 +70,7 @@ of failed hooks, migrations and service commands: read it before you share it.`
 		return a.With(c, func(api *client.Client) error {
 			bundle, err := api.SupportBundle(c.Context(), *timeout)
 			if err != nil {
-				return olderEndpoint(err, "otherwise collect `journalctl -u theseusd` on each host")
+				return err
 			}
 			index, err := bundleIndex(bundle)
 			if err != nil {

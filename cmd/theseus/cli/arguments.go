@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 )
@@ -67,9 +66,6 @@ func Misread(c *cobra.Command, err error) error {
 		text := strings.Join(answer.Messages, "; ")
 		if legacy.UnknownField(text) {
 			text += ": the member runs an older release, which does not have this option: omit it"
-		}
-		if monthlyRefused.MatchString(text) {
-			text = "the member runs an older release, which does not have monthly windows: name days of the week only"
 		}
 		return Usage(c, errors.New(text))
 	}
@@ -139,19 +135,3 @@ func Offline(c *cobra.Command) *cobra.Command {
 	c.Annotations = map[string]string{offlineAnnotation: "true"}
 	return c
 }
-
-// TooNew explains the answer of a member that lacks a route, a field or a query parameter. Other errors are returned as they are.
-func TooNew(err error, feature string) error {
-	var answer *model.Error
-	if !errors.As(err, &answer) {
-		return err
-	}
-	text := strings.Join(answer.Messages, "; ")
-	if text != "Not Found" && !strings.Contains(text, ": not supported by ") && !legacy.UnknownField(text) {
-		return err
-	}
-	return model.Problemf(model.Refused, "the member runs an older release, which does not have %s", feature)
-}
-
-// monthlyRefused matches the answer of a member that has only weekly windows. A newer one gives a monthly example too.
-var monthlyRefused = lazyregexp.New(`(?i)"(1st|2nd|3rd|4th|first|second|third|fourth|last)" is not a day.*Europe/Berlin$`)

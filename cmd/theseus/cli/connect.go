@@ -37,10 +37,17 @@ const defaultEndpoint = "https://127.0.0.1:8092"
 // dial returns a client, connected to the named member if there is one.
 func (a *App) dial(ctx context.Context) (*client.Client, error) {
 	api, err := a.connect()
-	if err != nil || a.flags.via == "" {
-		return api, err
+	if err == nil && a.flags.via != "" {
+		api, err = api.Via(ctx, a.flags.via)
 	}
-	return api.Via(ctx, a.flags.via)
+	if err != nil {
+		return nil, err
+	}
+	if err := refuseOldServer(ctx, api); err != nil {
+		api.Close()
+		return nil, err
+	}
+	return api, nil
 }
 
 // connect returns a client configured from the flags and environment.
@@ -106,6 +113,9 @@ func (a *App) WithLocal(c *cobra.Command, do func(*client.Client) error) error {
 		return err
 	}
 	defer api.Close()
+	if err := refuseOldServer(c.Context(), api); err != nil {
+		return err
+	}
 	return do(api)
 }
 

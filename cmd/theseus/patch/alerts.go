@@ -19,16 +19,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-const alertsFeature = "alerts"
-
 // AlertsCommand returns `theseus alerts`.
 func AlertsCommand(a *cli.App) *cobra.Command {
 	list := cli.Leaf("list", "List the sources of alerts, and what fires", 0, 0, func(c *cobra.Command, _ []string) error {
-		return cli.TooNew(a.Read(c, table.Of(writeSources), "alerts"), alertsFeature)
+		return a.Read(c, table.Of(writeSources), "alerts")
 	})
 	remove := cli.Leaf("remove NAME", "Remove a source of alerts", 1, 1, func(c *cobra.Command, args []string) error {
 		return a.WithGuards(c, func(api *client.Client) error {
-			return a.Tell(cli.TooNew(api.RemoveAlertSource(c.Context(), args[0]), alertsFeature), "removed the alerts %s", args[0])
+			return a.Tell(api.RemoveAlertSource(c.Context(), args[0]), "removed the alerts %s", args[0])
 		})
 	})
 	return cli.Group("alerts", "Keep hosts unchanged while Prometheus has alerts",
@@ -69,7 +67,7 @@ The URL and the header may hold secrets, so they are read from files and never s
 		return a.WithGuards(c, func(api *client.Client) error {
 			s, err := api.SetAlertSource(c.Context(), q)
 			if err != nil {
-				return cli.Misread(c, cli.TooNew(err, alertsFeature))
+				return cli.Misread(c, err)
 			}
 			hosts := natural.List(s.Hosts, hostsShown)
 			if s.Error != "" {
@@ -129,7 +127,7 @@ func testAlertsCommand(a *cli.App) *cobra.Command {
 		return a.With(c, func(api *client.Client) error {
 			all, err := api.TestAlertSource(c.Context(), args[0])
 			if err != nil {
-				return cli.TooNew(err, alertsFeature)
+				return err
 			}
 			if err := cli.ShowValue(a, c, all, table.Of(writeTests)); err != nil {
 				return err

@@ -36,7 +36,7 @@ A patch that has begun goes on without it, because its first hosts may not have 
 		}
 		return a.WithGuards(c, func(api *client.Client) error {
 			err := api.Allow(c.Context(), one.Package, one.Version)
-			return a.Tell(cli.TooNew(err, withholding), "removed %s from the withheld versions", one)
+			return a.Tell(err, "removed %s from the withheld versions", one)
 		})
 	}
 	return c
@@ -46,7 +46,7 @@ A patch that has begun goes on without it, because its first hosts may not have 
 func allowRun(ctx context.Context, a *cli.App, api *client.Client, run string, except []string) error {
 	all, err := api.Withheld(ctx)
 	if err != nil {
-		return cli.TooNew(err, withholding)
+		return err
 	}
 	suspects := slices.DeleteFunc(all, func(w model.Withheld) bool { return w.Run == "" || !target.Is(run, w.Run) })
 	var bad []model.Withheld

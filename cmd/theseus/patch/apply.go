@@ -109,7 +109,7 @@ func withLine(err error, path string, file *estatefile.File) error {
 	}
 	located := file.Locate(answer.Model, answer.Key, answer.Error())
 	if located == "" {
-		return cli.TooNew(err, feature)
+		return err
 	}
 	answer.Messages = []string{path + ": " + located}
 	return err

@@ -24,11 +24,11 @@ const hostsShown = 6
 // BlackoutCommand returns `theseus blackout`.
 func BlackoutCommand(a *cli.App) *cobra.Command {
 	list := cli.Leaf("list", "List the blackouts", 0, 0, func(c *cobra.Command, _ []string) error {
-		return cli.TooNew(a.Read(c, table.Of(writeBlackouts), "blackouts"), "blackouts")
+		return a.Read(c, table.Of(writeBlackouts), "blackouts")
 	})
 	remove := cli.Leaf("remove NAME", "End a blackout now, or cancel it", 1, 1, func(c *cobra.Command, args []string) error {
 		return a.WithGuards(c, func(api *client.Client) error {
-			return a.Tell(cli.TooNew(api.RemoveBlackout(c.Context(), args[0]), "blackouts"), "removed the blackout %s", args[0])
+			return a.Tell(api.RemoveBlackout(c.Context(), args[0]), "removed the blackout %s", args[0])
 		})
 	})
 	return cli.Group("blackout", "Keep hosts unchanged for a time", named(setBlackoutCommand(a)), list, named(remove))
@@ -71,7 +71,7 @@ includes that whole day.`
 		return a.WithGuards(c, func(api *client.Client) error {
 			before, err := api.Blackouts(c.Context())
 			if err != nil {
-				return cli.TooNew(err, "blackouts")
+				return err
 			}
 			set, err := api.SetBlackout(c.Context(), b)
 			shown := func(stamp string) string { return timetext.Stored(stamp).In(zone).Format("Mon 2006-01-02 15:04 MST") }

@@ -11,8 +11,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/patch/estatefile"
 )
 
-const feature = "the estate file" // for cli.TooNew
-
 // ExportCommand returns `theseus export`.
 func ExportCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("export", "Print the estate's settings as a file for theseus apply", 0, 0, nil)
@@ -33,7 +31,7 @@ or JSON with -o json. docs/estate-file.md has the format.`
 func export(a *cli.App, c *cobra.Command, api *client.Client) error {
 	setup, err := api.ExportSetup(c.Context())
 	if err != nil {
-		return cli.TooNew(err, feature)
+		return err
 	}
 	text, err := estatefile.Format(setup)
 	if err != nil {

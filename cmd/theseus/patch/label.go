@@ -27,7 +27,7 @@ with . _ - or / between them. A run that has started keeps its hosts.`, label.Li
 			return cli.Usage(c, err)
 		}
 		return a.WithGuards(c, func(api *client.Client) error {
-			err := cli.TooNew(api.LabelHosts(c.Context(), change), "labels")
+			err := api.LabelHosts(c.Context(), change)
 			return a.Tell(cli.Misread(c, err), "labelled %s", strings.Join(change.Hosts, ", "))
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -33,9 +32,6 @@ func listCommand(a *cli.App) *cobra.Command {
 				quick = format != "json" && format != "yaml"
 			}
 			all, err := listHosts(c.Context(), api, on, quick)
-			if on != "" {
-				err = cli.TooNew(err, "--on")
-			}
 			if err != nil {
 				return err
 			}
@@ -54,17 +50,15 @@ The table comes within a second: a host that needs longer gives its last answer,
 }
 
 func listHosts(ctx context.Context, api *client.Client, on string, quick bool) (all []model.Host, err error) {
-	if quick {
-		query := url.Values{"quick": {"true"}}
-		if on != "" {
-			query.Set("on", on)
-		}
-		_, err := api.Read(ctx, "hosts", query, &all)
-		if !cli.Answered(model.Malformed, http.StatusBadRequest, http.StatusNotAcceptable)(err) { // an earlier release refuses the parameter
-			return all, err
-		}
+	if !quick {
+		return api.HostsOn(ctx, on)
 	}
-	return api.HostsOn(ctx, on)
+	query := url.Values{"quick": {"true"}}
+	if on != "" {
+		query.Set("on", on)
+	}
+	_, err = api.Read(ctx, "hosts", query, &all)
+	return all, err
 }
 
 // age returns the time since an RFC 3339 stamp in its largest unit.

@@ -91,9 +91,6 @@ func (e *maintenanceEntry) tellEntered(a *cli.App) error {
 func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name string, q model.MaintenanceRequest, wait time.Duration) error {
 	e := maintenanceEntry{api: api, name: name, request: q}
 	why, err := awaitHost(ctx, a, wait, func() (string, error) { return e.poll(ctx) })
-	if q.Beside {
-		err = cli.TooNew(err, "--beside")
-	}
 	switch {
 	case err == nil && why == "":
 		return e.tellEntered(a)

@@ -3,8 +3,6 @@ package patch
 import (
 	"context"
 	"io"
-	"net/http"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -38,10 +36,6 @@ func showExitResult(a *cli.App, c *cobra.Command, api *client.Client, name strin
 func askLeftovers(ctx context.Context, api *client.Client, name string) []leftover {
 	const unknown = "it is unknown whether work is left: "
 	all, err := api.HostsOn(ctx, name)
-	if cli.Answered(model.Malformed, http.StatusBadRequest, http.StatusNotAcceptable)(err) { // release 1.3 has no selectors
-		all, err = api.Hosts(ctx)
-		all = slices.DeleteFunc(all, func(h model.Host) bool { return h.Name != name })
-	}
 	if err != nil {
 		return []leftover{{"unknown", unknown + err.Error()}}
 	}

@@ -61,7 +61,7 @@ func showReport(a *cli.App, c *cobra.Command, o client.ReportOptions) error {
 	return a.With(c, func(api *client.Client) error {
 		r, err := api.HostReport(c.Context(), o)
 		if err != nil {
-			return cli.Misread(c, cli.TooNew(err, "the history of hosts"))
+			return cli.Misread(c, err)
 		}
 		files := map[string]func(io.Writer, model.HostReport) error{"csv": hostreport.CSV, "html": hostreport.HTML}
 		if write := files[a.Asked()]; write != nil {

@@ -30,7 +30,7 @@ func retentionCommand(a *cli.App) *cobra.Command {
 		return a.With(c, func(api *client.Client) error {
 			var now model.RetentionStatus
 			if _, err := api.Read(c.Context(), path, nil, &now); err != nil {
-				return cli.TooNew(err, "the history of hosts")
+				return err
 			}
 			if !*drop && (cmp.Or(want.Days, now.Days) < now.Days || cmp.Or(want.MiB, now.MiB) < now.MiB) {
 				return cli.Usage(c, fmt.Errorf("the retention is %d days and %d MiB, and less drops records for good: add --drop", now.Days, now.MiB))

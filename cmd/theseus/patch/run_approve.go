@@ -38,7 +38,7 @@ withhold it first. Without an ID it takes the only working patch that has first 
 		return a.With(c, func(api *client.Client) error {
 			list, err := readApprovalList(c, api, args)
 			if err != nil {
-				return cli.TooNew(err, "approvals")
+				return err
 			}
 			if err := cli.ShowValue(a, c, list, table.Of(writeApprovalList)); err != nil || *dryRun {
 				return err
@@ -116,13 +116,7 @@ func writeWhole(w io.Writer, name, text string) {
 
 const unknown = string(model.NeedUnknown)
 
-// hasFacts is false for the row of an older release, whose empty fields mean "unknown" and not "none".
-func hasFacts(u model.ApprovalUpdate) bool { return u.Bake != "" }
-
 func oldVersions(u model.ApprovalUpdate) string {
-	if !hasFacts(u) {
-		return unknown
-	}
 	return cmp.Or(strings.Join(u.From, ", "), "(new)")
 }
 
@@ -138,7 +132,7 @@ func fixes(u model.ApprovalUpdate) string {
 	if len(ids) > idsInRow {
 		ids = []string{fmt.Sprintf("%d below", len(ids))}
 	}
-	text := partlyKnown(ids, hasFacts(u) && u.CVEsUnknown == "", "none named")
+	text := partlyKnown(ids, u.CVEsUnknown == "", "none named")
 	if u.Security { // the absence of the mark says nothing, since not every repository has it
 		return "security: " + text
 	}
@@ -150,7 +144,7 @@ func restarts(u model.ApprovalUpdate) string {
 	if u.Reboot {
 		units = append([]string{"the host"}, units...)
 	}
-	return partlyKnown(units, hasFacts(u) && !u.RestartsUnknown, "nothing")
+	return partlyKnown(units, !u.RestartsUnknown, "nothing")
 }
 
 // partlyKnown joins a list. It returns none only for one that is known to be empty.

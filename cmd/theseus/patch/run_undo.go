@@ -39,7 +39,7 @@ On a terminal the command shows the plan, and asks for confirmation.`
 		undo := func(api *client.Client) error {
 			all, err := api.Runs(c.Context(), true)
 			if err != nil {
-				return cli.TooNew(err, "`theseus run undo`")
+				return err
 			}
 			if len(args) == 0 {
 				all = slices.DeleteFunc(all, func(r model.Run) bool { return r.Kind != "patch" })

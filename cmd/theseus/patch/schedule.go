@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -92,7 +91,7 @@ func afterWindow(args []string) []string {
 }
 
 func setSchedule(a *cli.App, c *cobra.Command, api *client.Client, schedule model.PatchSchedule) error {
-	before, err := listSchedules(c.Context(), api)
+	before, err := api.PatchSchedules(c.Context())
 	if err != nil {
 		return err
 	}
@@ -142,18 +141,9 @@ func scheduleWarning(old, set model.PatchSchedule) string {
 		cmp.Or(old.Name, "without a name"), theirs.First, off)
 }
 
-// listSchedules returns nothing for an older release, which has only the default schedule.
-func listSchedules(ctx context.Context, api *client.Client) ([]model.PatchScheduleStatus, error) {
-	all, err := api.PatchSchedules(ctx)
-	if cli.Answered("", http.StatusNotFound)(err) {
-		return nil, nil
-	}
-	return all, err
-}
-
 // scheduleNames returns the names of the schedules other than the default one.
 func scheduleNames(ctx context.Context, api *client.Client) (names []string, err error) {
-	all, err := listSchedules(ctx, api)
+	all, err := api.PatchSchedules(ctx)
 	for _, s := range all {
 		if s.Name != "" {
 			names = append(names, s.Name)
@@ -171,7 +161,6 @@ func showSchedules(a *cli.App, c *cobra.Command, api *client.Client, name string
 		return err
 	case name != "":
 		status, err = api.NamedPatchSchedule(c.Context(), name)
-		err = cli.TooNew(err, "--name")
 	case len(names) > 0:
 		return a.Read(c, table.Of(schedulesTable), "hosts/schedules")
 	default:
@@ -186,7 +175,7 @@ func showSchedules(a *cli.App, c *cobra.Command, api *client.Client, name string
 func removeSchedule(ctx context.Context, a *cli.App, api *client.Client, name string) error {
 	const started = "; a patch that has started continues, and any approvals count for no later run"
 	if name != "" {
-		return a.Tell(cli.TooNew(api.RemoveNamedPatchSchedule(ctx, name), "--name"), "removed the schedule %s"+started, name)
+		return a.Tell(api.RemoveNamedPatchSchedule(ctx, name), "removed the schedule %s"+started, name)
 	}
 	if err := api.RemovePatchSchedule(ctx); err != nil {
 		return err

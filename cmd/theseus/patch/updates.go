@@ -38,7 +38,7 @@ a few of them. With PACKAGE, a binary or a source, or with -o wide, each has an 
 		return a.With(c, func(api *client.Client) error {
 			all, err := api.HostUpdates(c.Context(), name)
 			if err != nil {
-				return cli.TooNew(err, "the list of updates")
+				return err
 			}
 			return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
 				writeUpdates(w, all, name != "" || table.Wide(w))

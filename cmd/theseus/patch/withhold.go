@@ -19,8 +19,6 @@ import (
 	"github.com/theseusd/theseus/model/target"
 )
 
-const withholding = "withheld versions" // the feature, for cli.TooNew
-
 func withholdCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("withhold [PACKAGE[=VERSION]]", "Keep an update out of every patch, or list those that are kept out", 0, 1, nil)
 	c.Long = c.Short + `.
@@ -46,7 +44,7 @@ An approval of the version is taken back, and does not return when it is allowed
 		return a.With(c, func(api *client.Client) error {
 			r, err := api.Withhold(c.Context(), model.WithholdRequest{Package: one.Package, Version: one.Version, Reason: *reason})
 			if err != nil {
-				return cli.Misread(c, cli.TooNew(err, withholding))
+				return cli.Misread(c, err)
 			}
 			if r.Warning != "" {
 				a.Tell(nil, "warning: %s", r.Warning)
@@ -60,7 +58,7 @@ An approval of the version is taken back, and does not return when it is allowed
 func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 	all, err := api.Withheld(c.Context())
 	if err != nil {
-		return cli.TooNew(err, withholding)
+		return err
 	}
 	return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
 		var rows [][]string

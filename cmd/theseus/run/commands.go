@@ -39,11 +39,9 @@ the last one. A failed run stays open until it is repeated, replaced or stopped.
 
 func runListCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("list", "List the open runs and the recent ones, newest first", 0, 0, func(c *cobra.Command, _ []string) error {
-		return cli.TooNew(a.Read(c, ListTable, "runs"), runsFeature)
+		return a.Read(c, ListTable, "runs")
 	})
 }
-
-const runsFeature = "`theseus run`; `theseus system upgrade` shows and steers its one run"
 
 // ListTable renders the list of runs.
 func ListTable(w io.Writer, raw json.RawMessage) error {
@@ -138,7 +136,7 @@ func runLeaf(a *cli.App, verb, short string, act runAction) *cobra.Command {
 				all, err = api.Runs(c.Context(), true) // it may have just begun through another member
 			}
 			if err != nil {
-				return cli.TooNew(err, runsFeature)
+				return err
 			}
 			run, err := Pick(c, all, args, reads)
 			if verb == "receipt" && len(args) > 0 && model.KindOf(err) == model.NotFound { // a receipt outlasts its run

@@ -18,7 +18,7 @@ func ReportEnd(a *cli.App, last client.Upgrade) error {
 	switch {
 	case last.Status == "failed" && !last.RolledBack():
 		return Failure(a, last)
-	case waitsForRetry(last) && len(r.Causes) == 0: // an earlier release does not type the cause
+	case waitsForRetry(last) && len(r.Causes) == 0: // a failed undo has no typed cause
 		return &migrationFailed{*last.Migration}
 	case waitsForRetry(last):
 		return &Failed{screen: screenOf(r), format: a.Asked(), why: CommandFor(last, "why")}

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/legacy"
-	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
@@ -25,28 +24,8 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 		if len(args) == 0 {
 			return a.Read(c, table.Of(historyTable), "system/upgrade/history")
 		}
-		id, err := wholeID(a, c, args[0])
-		if err != nil {
-			return err
-		}
-		return a.Read(c, table.Of(pastTable), client.Path("system", "upgrade", "history", id))
+		return a.Read(c, table.Of(pastTable), client.Path("system", "upgrade", "history", args[0]))
 	})
-}
-
-// wholeID completes a short ID from the history, because a member of an earlier release takes only whole ones.
-func wholeID(a *cli.App, c *cobra.Command, id string) (string, error) {
-	if !target.IsShort(id) {
-		return id, nil
-	}
-	var all []view.Past
-	err := a.With(c, func(api *client.Client) error {
-		_, err := api.Read(c.Context(), "system/upgrade/history", nil, &all)
-		return err
-	})
-	if i := slices.IndexFunc(all, func(p view.Past) bool { return target.Is(id, p.ID) }); i >= 0 {
-		id = all[i].ID
-	}
-	return id, err
 }
 
 // HistoryEntry holds the details of an ended run that the tables show.
@@ -67,7 +46,7 @@ type HistoryEntry struct {
 	}
 }
 
-// outcomeText returns the outcome, or an older server's status.
+// outcomeText returns the outcome, or the status of a run that has none.
 func outcomeText(p view.Past) string {
 	text := cmp.Or(Outcome(p.Outcome, p.AskedBy), p.Status)
 	if p.Undone && p.Outcome == model.OutcomeFailed {

@@ -4,20 +4,15 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"net/http"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 )
 
-// Patching returns nil if no host is enabled, or the server is of an earlier release.
+// Patching returns nil if no host is enabled.
 func Patching(ctx context.Context, api *client.Client) (*model.Patching, error) {
 	p, err := api.Patching(ctx)
-	if cli.Answered("", http.StatusNotFound)(err) {
-		return nil, nil
-	}
 	if err != nil || !p.InUse() {
 		return nil, err
 	}

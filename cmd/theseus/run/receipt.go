@@ -54,7 +54,7 @@ With several files it also verifies that each receipt follows the one before.`
 				if err == nil {
 					_, err = a.Stdout.Write(ca)
 				}
-				return cli.TooNew(err, "--pem")
+				return err
 			})
 		}
 		if len(*files) == 0 {

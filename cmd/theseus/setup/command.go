@@ -58,7 +58,7 @@ func Command(a *cli.App) *cobra.Command {
 		warn := func(warning string) { a.Tell(nil, "warning: %s", warning) }
 		if err := Label(c.Context(), config, labels, warn); err != nil {
 			a.Tell(nil, "this host is a member, but its labels were not set: repeat this command, or use `theseus host label`")
-			return cli.TooNew(err, "labels")
+			return err
 		}
 		if join.URL != "" || join.Role != "" {
 			if role, err := DescribeRole(c.Context(), config, join); model.KindOf(err) == model.Conflict {

@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"io"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -45,13 +44,10 @@ func signedBy(p model.Package) string {
 	return p.Signer + ", trusted as " + strings.Join(names, ", ")
 }
 
-// showPackage prints the staged package, if the server reports it.
+// showPackage prints the staged package.
 func (g *guide) showPackage(api *client.Client) error {
 	var p model.Package
 	_, err := api.Read(g.c.Context(), packagePath, nil, &p)
-	if cli.Answered("", http.StatusNotFound)(err) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}

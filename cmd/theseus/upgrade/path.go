@@ -59,9 +59,6 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (cat
 	}
 	var services []model.Service
 	_, err := api.Read(ctx, "services", url.Values{"consistent": {"true"}}, &services)
-	if cli.Answered("", http.StatusNotFound)(err) {
-		err = model.Problemf(model.Refused, "%s runs Theseus %s, which cannot upgrade services: upgrade Theseus first", api.Endpoint(), info.Version)
-	}
 	for _, s := range services {
 		for _, host := range s.Members {
 			at.Services[s.Name] = append(at.Services[s.Name], host.Version)

@@ -173,7 +173,7 @@ func planTable(w io.Writer, p model.Plan) {
 		from, to := hopVersions(p, h)
 		table.Row(w, from, to, available(h.Known), table.Yes(h.Backup), h.Reason)
 	}
-	if len(p.Steps) == 0 { // older servers send no steps
+	if len(p.Steps) == 0 {
 		return
 	}
 	table.Row(w, "")

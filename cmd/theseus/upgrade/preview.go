@@ -2,9 +2,7 @@ package upgrade
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -24,11 +22,11 @@ func (g *guide) preview(api *client.Client) error {
 		return err
 	}
 	g.write("trial run on every member, nothing is changed yet")
-	var r preflight
+	var r model.CheckReport
 	if err := api.Check(g.c.Context(), g.o, &r); err != nil {
 		return cli.GaveUp(g.c.Context(), cli.Misread(g.c, err), "nothing was started; the package stays staged")
 	}
-	lines, refusing := r.lines()
+	lines, refusing := checkLines(r)
 	g.write(lines...)
 	if refusing > 0 {
 		return model.Problemf(model.Refused, "not started: %s; the package stays staged", model.Counted(refusing, "finding"))
@@ -36,13 +34,10 @@ func (g *guide) preview(api *client.Client) error {
 	return nil
 }
 
-// showPlan prints the plan, if the server supports plans.
+// showPlan prints the plan.
 func (g *guide) showPlan(api *client.Client) error {
 	var p model.Plan
 	_, err := api.Read(g.c.Context(), "system/upgrade/plan", nil, &p)
-	if cli.Answered("", http.StatusNotFound)(err) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}
@@ -67,31 +62,9 @@ func (g *guide) write(lines ...string) {
 	}
 }
 
-// preflight holds the fields of a check report that all server versions send.
-type preflight struct {
-	OK       bool            `json:"ok"`
-	Findings []compatFinding `json:"findings"`
-	Members  []struct {
-		Name     string          `json:"name"`
-		Note     string          `json:"note"`
-		Findings []compatFinding `json:"findings"`
-	} `json:"members"`
-}
-
-// compatFinding decodes a finding, or the plain text that older servers send.
-type compatFinding struct{ model.Finding }
-
-func (f *compatFinding) UnmarshalJSON(raw []byte) error {
-	if json.Unmarshal(raw, &f.What) == nil {
-		f.Severity = model.Hard
-		return nil
-	}
-	return json.Unmarshal(raw, &f.Finding)
-}
-
-// lines returns the report's lines and the number of findings that block a start.
-func (r preflight) lines() (lines []string, refusing int) {
-	add := func(member string, f compatFinding) {
+// checkLines returns a report's lines and the number of findings that block a start.
+func checkLines(r model.CheckReport) (lines []string, refusing int) {
+	add := func(member string, f model.Finding) {
 		f.Member = cmp.Or(f.Member, member)
 		mark := string(f.Severity)
 		if f.Ignored {

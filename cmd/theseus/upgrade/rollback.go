@@ -93,8 +93,8 @@ func confirmRollback(a *cli.App, c *cobra.Command, u client.Upgrade, ignore []st
 	return append(ignore, open...), err
 }
 
-// followRollback follows a rollback, skipping the transcript lines in before. An older server reports a requested
-// rollback as a failure, which counts as success here.
+// followRollback follows a rollback, skipping the transcript lines in before. A run that a failure has rolled back
+// meanwhile counts as success here.
 func followRollback(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
 	last, err := run.Follow(a, c, api, before)
 	if failed, ok := errors.AsType[*run.Failed](err); ok && failed.WentBack() {

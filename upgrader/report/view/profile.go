@@ -26,33 +26,19 @@ func (r Run) Profile() model.Profile {
 	return profile
 }
 
-// Decode reads a tracking profile of any release.
+// Decode reads a tracking profile of this release, or of the one before.
 func Decode(profile json.RawMessage) (Run, error) {
-	var decoded struct {
-		Params struct {
-			Run
-			Known *bool `json:"needs-operator"` // the first releases lack it
-		}
-	}
+	var decoded struct{ Params Run }
 	if err := json.Unmarshal(profile, &decoded); err != nil {
 		return Run{}, fmt.Errorf("read the state of the run: %w", err)
 	}
-	r := decoded.Params.Run
+	r := decoded.Params
 	r.WaitingFor.addParts()
 	if r.StagedBy == "" && r.RollBack != "" { // the release that is being upgraded has only the transcript
 		r.Failure = legacy.RollbackCause(r.Transcript)
 	}
-	switch {
-	case r.Summary != nil: // release 1.7 has the whole answer only there
+	if r.Summary != nil { // release 1.7 has the whole answer only there
 		r.NeedsOperator = r.Summary.NeedsYou
-	case decoded.Params.Known != nil:
-		r.NeedsOperator = *decoded.Params.Known
-	case r.Status == "failed":
-		r.NeedsOperator = r.AskedBy == "" || r.RollBack == model.BackFailed
-	case r.WaitingFor != nil:
-		r.NeedsOperator = r.WaitingFor.ForOperator()
-	default:
-		r.NeedsOperator = r.Paused != nil
 	}
 	return r.withTypedFailures(), nil
 }

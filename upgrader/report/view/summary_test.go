@@ -154,13 +154,11 @@ func TestProbesText_NamesMembersWithoutResults(t *testing.T) {
 	}
 }
 
-// "Unknown" must not read as "no".
-func TestDecode_ReleaseWithoutNeedsOperator(t *testing.T) {
+// Release 1.7 has the whole answer only in the summary.
+func TestDecode_NeedsOperator(t *testing.T) {
 	for params, want := range map[string]bool{
-		`{"status":"failed"}`:                                       true,
-		`{"status":"failed","needs-operator":false}`:                false,
-		`{"status":"working","waiting-for":{"choices":["wait"]}}`:   false,
-		`{"status":"working","waiting-for":{"choices":["resume"]}}`: true,
+		`{"needs-operator":false,"summary":{"needs-you":true}}`: true,
+		`{"needs-operator":true,"summary":{"needs-you":false}}`: false,
 	} {
 		r, err := Decode(json.RawMessage(`{"Params":` + params + `}`))
 		if err != nil || r.NeedsOperator != want {

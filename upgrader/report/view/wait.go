@@ -99,7 +99,7 @@ func thenText(w WaitingFor) string {
 	return "At " + moment(w.Until) + " " + w.Then
 }
 
-// addParts gives the parts to a wait from release 1.7 or earlier, which sends only the texts.
+// addParts gives the parts to a wait from release 1.7, which sends only the texts.
 func (w *WaitingFor) addParts() {
 	if w == nil || w.Options != nil {
 		return
