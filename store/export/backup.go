@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"slices"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -87,9 +86,6 @@ func NewBackupWriter(w io.Writer, h model.BackupHeader) *BackupWriter {
 func (b *BackupWriter) Add(r Record) error {
 	if r.Bucket == History && b.err == nil {
 		r.Value, b.err = foldNewer(r.Value)
-	}
-	if slices.Contains(wrappedKinds, r.Bucket) && b.err == nil {
-		r, b.err = wrap(r)
 	}
 	b.records++
 	b.line(r)

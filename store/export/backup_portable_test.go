@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -69,52 +70,66 @@ func write(t *testing.T, records ...Record) []byte {
 	return file.Bytes()
 }
 
-// shape returns the JSON of each line with every string, number and list reduced to one form.
-func shape(t *testing.T, file []byte) (lines []any) {
-	t.Helper()
-	var reduce func(v any) any
-	reduce = func(v any) any {
-		switch v := v.(type) {
-		case map[string]any:
-			for name := range v {
-				v[name] = reduce(v[name])
+// laterFields names the fields in v that are set, and were added after protocol level 12.
+func laterFields(v reflect.Value) (names []string) {
+	switch v.Kind() {
+	case reflect.Struct:
+		for field, value := range v.Fields() {
+			if level, _ := strconv.Atoi(field.Tag.Get("level")); level > 12 && !value.IsZero() { // no tag gives 0
+				names = append(names, field.Name)
 			}
-			return v
-		case []any:
-			return reduce(v[0])
+			names = append(names, laterFields(value)...)
 		}
-		return reflect.TypeOf(v).String()
-	}
-	for line := range bytes.Lines(file) {
-		var v any
-		if err := json.Unmarshal(line, &v); err != nil {
-			t.Fatal(err)
+	case reflect.Pointer:
+		return laterFields(v.Elem())
+	case reflect.Slice, reflect.Map:
+		for _, element := range v.Seq2() {
+			names = append(names, laterFields(element)...)
 		}
-		lines = append(lines, reduce(v))
 	}
-	return lines
+	return names
 }
 
-// testdata/level3.backup holds the same records as written by commit 87bf390, so it has every field that the
-// oldest reader knows.
-func TestWriter_OnlyLevel3Fields(t *testing.T) {
+func TestWriter_OnlyLevel12Fields(t *testing.T) {
+	lines := bytes.Split(write(t, record(t, History, filled[model.Upgrade]())), []byte("\n"))
+	var written struct{ Value model.Upgrade }
+	if err := json.Unmarshal(lines[1], &written); err != nil {
+		t.Fatal(err)
+	}
+	if names := laterFields(reflect.ValueOf(written.Value)); len(names) > 0 {
+		t.Errorf("release 1.7 refuses this backup: %v belong in atLevel12", names)
+	}
+}
+
+// testdata/level3.backup has every field that commit 87bf390 wrote.
+func TestRead_Level3(t *testing.T) {
 	old, err := os.ReadFile("testdata/level3.backup")
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := write(t, record(t, History, filled[model.Upgrade]()), record(t, Profiles, filled[model.Profile]()), record(t, Users, filled[model.User]()))
-	if diff := cmp.Diff(shape(t, old), shape(t, file)); diff != "" {
-		t.Errorf("released readers refuse this backup; a new field of an upgrade belongs in atLevel3 (-87bf390 +now):\n%s", diff)
+	if found, err := ReadBackup(bytes.NewReader(old), nil); err != nil || found.Records != 3 {
+		t.Errorf("got %+v, %v", found, err)
+	}
+}
+
+func TestRead_WrappedRecord(t *testing.T) {
+	want := record(t, Withheld, model.Withheld{PackageVersion: model.PackageVersion{Package: "x"}})
+	wrapped := record(t, History, wrapper{[]string{string(want.Value)}})
+	wrapped.Key = []byte("host-blocklist/x")
+	var got Record
+	_, err := ReadBackup(bytes.NewReader(write(t, wrapped)), func(_ model.BackupHeader, r Record) error { got = r; return nil })
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Error(diff, err)
 	}
 }
 
 func TestRead_RestoresHistoryByteForByte(t *testing.T) {
 	for name, u := range map[string]model.Upgrade{
 		"every field":      filled[model.Upgrade](),
-		"level 3":          atLevel3(filled[model.Upgrade]()),
-		"nil transcript":   {Asked: "admin"},
-		"empty transcript": {Asked: "admin", Transcript: []string{}},
-		"large number":     {Soaked: 1<<62 + 1},
+		"level 12":         atLevel12(filled[model.Upgrade]()),
+		"nil transcript":   {StartedBy: "admin"},
+		"empty transcript": {StartedBy: "admin", Transcript: []string{}},
+		"large number":     {StartedBy: "admin", Soaked: 1<<62 + 1},
 		"later release":    {Transcript: []string{newerFields + `{"asked":"admin","unknown":1}`}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +142,7 @@ func TestRead_RestoresHistoryByteForByte(t *testing.T) {
 			if !bytes.Equal(got.Value, want.Value) {
 				t.Errorf("got  %s\nwant %s", got.Value, want.Value)
 			}
-			if name == "level 3" && strings.Contains(string(file), newerFields) {
+			if name == "level 12" && strings.Contains(string(file), newerFields) {
 				t.Errorf("a record without newer fields was changed: %s", file)
 			}
 		})

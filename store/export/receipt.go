@@ -33,13 +33,6 @@ func SignReceipt(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) 
 		certificates = append(certificates, base64.StdEncoding.EncodeToString(c.Raw))
 	}
 	with := (&jose.SignerOptions{}).WithHeader("x5c", certificates)
-	r, work, err := splitWork(r)
-	if err != nil {
-		return s, fmt.Errorf("sign the receipt: %w", err)
-	}
-	if work != "" {
-		with.WithHeader(workHeader, work)
-	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, with)
 	if err != nil {
 		return s, fmt.Errorf("sign the receipt: %w", err)

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"math/big"
 	"net/url"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -143,16 +144,37 @@ func TestChain_ReplacedReceipt(t *testing.T) {
 	}
 }
 
-func TestSign_KeepsLaterFieldsOutOfPayload(t *testing.T) {
+func TestSign_WorkInPayload(t *testing.T) {
 	a, want := newAuthority(t), receipt(1, "")
 	want.Members[0].Host = &model.HostWork{Packages: []model.PackageChange{{Name: "kv", SecurityUnknown: true}}, Stale: []string{"ssh"}}
 	s := a.sign(want, "receipt")
 	payload, err := base64.RawURLEncoding.DecodeString(s.Payload)
-	if err != nil || !strings.Contains(string(payload), `"host":{"packages":[{"name":"kv","to":""}],"before"`) {
+	if err != nil || !strings.Contains(string(payload), `"stale":["ssh"]`) {
 		t.Errorf("the payload is %s: %v", payload, err)
 	}
 	got, err := VerifyReceipt(s, a.pem())
 	if diff := cmp.Diff(want, got); diff != "" || got.Members[0].Host.Stale == nil {
 		t.Error(diff, err)
+	}
+}
+
+// testdata/level12.json was signed by release 1.7, which put a part of each host's work into a header.
+func TestVerify_WorkInHeader(t *testing.T) {
+	raw, err := os.ReadFile("testdata/level12.json")
+	ca, caErr := os.ReadFile("testdata/level12-ca.pem")
+	if err := errors.Join(err, caErr); err != nil {
+		t.Fatal(err)
+	}
+	s, err := ReadReceipt(raw)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := VerifyReceipt(s, ca)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := &model.HostWork{Packages: []model.PackageChange{{Name: "kv", SecurityUnknown: true}}, Stale: []string{"ssh"}}
+	if diff := cmp.Diff(want, got.Members[0].Host); diff != "" {
+		t.Error(diff)
 	}
 }

@@ -299,8 +299,8 @@ func TestRestore_Withheld(t *testing.T) {
 	old.must(OpRetentionSet, model.Retention{Days: 800}) // a record of evidence, which must sort later
 	file := old.backup()
 	all, found, err := readAll(file)
-	if err != nil || bytes.Contains(file, []byte(`"bucket":"host-`)) {
-		t.Fatalf("an earlier CLI could not verify this backup (%v): %s", err, file)
+	if err != nil || !bytes.Contains(file, []byte(`"bucket":"host-blocklist"`)) {
+		t.Fatalf("the backup lacks the withheld version (%v): %s", err, file)
 	}
 	c := fresh(t)
 	c.put("r", all)
