@@ -13,11 +13,6 @@ var wholeID = lazyregexp.New(`^([0-9a-f]{12})-[A-Z2-7]{26,}(-\d+)?$`)
 // Short returns the ID of a run as it is shown: without its random part. An ID of another form stays whole.
 func Short(id string) string { return wholeID.ReplaceAllString(id, "$1$2") }
 
-var shortID = lazyregexp.New(`^[0-9a-f]{12}(-\d+)?$`)
-
-// IsShort reports whether name has the form of a short ID.
-func IsShort(name string) bool { return shortID.MatchString(name) }
-
 // Is reports whether name is id, or its short form.
 func Is(name, id string) bool { return name == id || name == Short(id) }
 
