@@ -11,12 +11,11 @@ import (
 func Forms(text string) map[string][]byte {
 	crlf := strings.ReplaceAll(text, "\n", "\r\n")
 	return map[string][]byte{
-		"UTF-8":                []byte(text),
-		"CRLF":                 []byte(crlf),
-		"UTF-8 with BOM":       []byte("\ufeff" + crlf),
-		"UTF-16LE with BOM":    PowerShell(text),
-		"UTF-16BE with BOM":    encode(binary.BigEndian, "\ufeff"+text),
-		"UTF-16LE without BOM": encode(binary.LittleEndian, text),
+		"UTF-8":             []byte(text),
+		"CRLF":              []byte(crlf),
+		"UTF-8 with BOM":    []byte("\ufeff" + crlf),
+		"UTF-16LE with BOM": PowerShell(text),
+		"UTF-16BE with BOM": encode(binary.BigEndian, "\ufeff"+text),
 	}
 }
 

@@ -1,13 +1,13 @@
-// Package textfile reads text as editors and shells save it: in UTF-8 or UTF-16, with or without
-// a byte-order mark, and with any kind of line end. Every read has a size limit.
+// Package textfile reads text as editors and shells save it: in UTF-8, or UTF-16 with a byte-order
+// mark, and with any kind of line end. Every read has a size limit.
 package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
 )
 
 const byteOrderMark = "\ufeff"
@@ -15,7 +15,14 @@ const byteOrderMark = "\ufeff"
 // Normalize returns raw in UTF-8, without a byte-order mark and with LF line ends. It leaves invalid bytes
 // unchanged; Decode rejects them.
 func Normalize(raw []byte) []byte {
-	text := bytes.TrimPrefix(fromUTF16(raw), []byte(byteOrderMark))
+	text, err := fromUTF16(raw)
+	if err != nil {
+		text = raw
+	}
+	return withLF(bytes.TrimPrefix(text, []byte(byteOrderMark)))
+}
+
+func withLF(text []byte) []byte {
 	if !bytes.Contains(text, []byte("\r")) {
 		return text
 	}
@@ -34,12 +41,17 @@ func Normalize(raw []byte) []byte {
 
 // Decode is like Normalize, but returns an error with the position of the first byte that is not text.
 func Decode(raw []byte) ([]byte, error) {
-	text := Normalize(raw)
+	text, err := fromUTF16(raw)
+	if err != nil {
+		return nil, err
+	}
+	text = withLF(bytes.TrimPrefix(text, []byte(byteOrderMark)))
 	switch at := firstInvalid(text); {
 	case at < 0:
 		return text, nil
 	case bytes.IndexByte(text, 0) >= 0:
-		return nil, fmt.Errorf("%s: byte %#02x: it is binary data, not text in UTF-8 or UTF-16", Position(text, at), text[at])
+		return nil, fmt.Errorf("%s: byte %#02x: it is binary data, or UTF-16 without a byte-order mark: save or send the text as UTF-8",
+			Position(text, at), text[at])
 	default:
 		return nil, fmt.Errorf("%s: byte %#02x is not UTF-8 (Windows-1252, perhaps): save or send the text as UTF-8", Position(text, at), text[at])
 	}
@@ -66,38 +78,24 @@ func firstInvalid(text []byte) int {
 	}
 }
 
-// utf16Order returns the byte order of UTF-16 text, or nil for other input. Without a byte-order mark, UTF-16
-// is recognized by the NUL in its first character.
-func utf16Order(raw []byte) binary.ByteOrder {
-	switch {
-	case len(raw) < 2:
-		return nil
-	case raw[0] == 0xff && raw[1] == 0xfe, raw[0] != 0 && raw[1] == 0:
-		return binary.LittleEndian
-	case raw[0] == 0xfe && raw[1] == 0xff, raw[0] == 0 && raw[1] != 0:
-		return binary.BigEndian
-	}
-	return nil
-}
+// The byte-order marks of UTF-16.
+const (
+	littleEndian = "\xff\xfe"
+	bigEndian    = "\xfe\xff"
+)
 
-// fromUTF16 converts raw to UTF-8 if all of it is valid UTF-16, and else returns it unchanged.
-func fromUTF16(raw []byte) []byte {
-	order := utf16Order(raw)
-	if order == nil || len(raw)%2 != 0 {
-		return raw
+// fromUTF16 converts raw to UTF-8 if it begins with a byte-order mark of UTF-16, and else returns it unchanged.
+func fromUTF16(raw []byte) ([]byte, error) {
+	if !bytes.HasPrefix(raw, []byte(littleEndian)) && !bytes.HasPrefix(raw, []byte(bigEndian)) {
+		return raw, nil
 	}
-	text := make([]byte, 0, len(raw)/2)
-	for rest := raw; len(rest) > 0; rest = rest[2:] {
-		r := rune(order.Uint16(rest))
-		if utf16.IsSurrogate(r) {
-			if rest = rest[2:]; len(rest) == 0 {
-				return raw
-			}
-			if r = utf16.DecodeRune(r, rune(order.Uint16(rest))); r == utf8.RuneError {
-				return raw
-			}
-		}
-		text = utf8.AppendRune(text, r)
+	text, err := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Bytes(raw)
+	if err != nil {
+		return nil, err
 	}
-	return text
+	if at := bytes.IndexRune(text, utf8.RuneError); at >= 0 { // the decoder puts it in place of an invalid character
+		return nil, fmt.Errorf("%s: it is not a valid character of UTF-16: correct it, and save or send the text as UTF-8",
+			Position(text, at))
+	}
+	return text, nil
 }

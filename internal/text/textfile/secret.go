@@ -2,6 +2,7 @@ package textfile
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"io"
 	"strings"
@@ -29,18 +30,21 @@ func FirstLine(r io.Reader) ([]byte, error) {
 }
 
 func endsLine(line []byte) bool {
-	if order := utf16Order(line); order != nil {
-		return len(line)%2 == 0 && order.Uint16(line[len(line)-2:]) == '\n'
+	switch {
+	case bytes.HasPrefix(line, []byte(littleEndian)):
+		return len(line)%2 == 0 && bytes.HasSuffix(line, []byte("\n\x00"))
+	case bytes.HasPrefix(line, []byte(bigEndian)):
+		return len(line)%2 == 0 && bytes.HasSuffix(line, []byte("\x00\n"))
 	}
-	return len(line) > 0 && line[len(line)-1] == '\n'
+	return bytes.HasSuffix(line, []byte("\n"))
 }
 
 // Secret decodes a password. It keeps spaces and strips trailing line ends. The error does not quote the
 // password.
 func Secret(raw []byte) (string, error) {
-	text := fromUTF16(raw)
-	if firstInvalid(text) >= 0 {
-		return "", errors.New("it is not text in UTF-8 or UTF-16: save it as UTF-8")
+	text, err := fromUTF16(raw)
+	if err != nil || firstInvalid(text) >= 0 {
+		return "", errors.New("it is not text in UTF-8, or in UTF-16 with a byte-order mark: save it as UTF-8")
 	}
 	return strings.TrimRight(strings.TrimLeft(string(text), byteOrderMark), "\r\n"), nil
 }

@@ -28,11 +28,12 @@ func TestDecode(t *testing.T) {
 
 func TestDecode_NotText(t *testing.T) {
 	for raw, want := range map[string]string{
-		"a\r\néM\xfcller":               "line 2, column 3: byte 0xfc is not UTF-8",
-		"PK\x03\x04\x14\x00":            "line 1, column 6: byte 0x00: it is binary",
-		"\xff\xfea\x00b":                "line 1, column 1: byte 0xff", // half a character
-		"\xff\xfea\x00\x00\xd8":         "line 1, column 1: byte 0xff", // half a surrogate pair
-		"\xff\xfe\x00\x00a\x00\x00\x00": "not text in UTF-8 or UTF-16", // UTF-32
+		"a\r\néM\xfcller":                  "line 2, column 3: byte 0xfc is not UTF-8",
+		"PK\x03\x04\x14\x00":               "line 1, column 6: byte 0x00: it is binary",
+		"\xff\xfea\x00b":                   "line 1, column 2: it is not a valid character of UTF-16", // half a character
+		"\xff\xfea\x00\n\x00\x00\xd8b\x00": "line 2, column 1: it is not a valid character of UTF-16", // half a surrogate pair
+		"\xff\xfe\x00\x00a\x00\x00\x00":    "it is binary data",                                       // UTF-32
+		"a\x00b\x00":                       "line 1, column 2: byte 0x00: it is binary data, or UTF-16 without a byte-order mark",
 	} {
 		if got, err := Decode([]byte(raw)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %q, %v; want %q", raw, got, err, want)
