@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -180,7 +181,7 @@ func (Manager) Script(p pkgmgr.Patch, c system.Config, changes []model.PackageCh
 else
 	prune
 fi
-apt-get ` + pkgmgr.Quoted(installArgs(p)) + ` $repair || finish apt-get
+apt-get ` + shellword.Join(installArgs(p)...) + ` $repair || finish apt-get
 prune`, pin(p, changes)
 }
 

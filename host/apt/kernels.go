@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/host/kernel"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // autoremoveArgs returns apt-get's arguments for listing the unneeded packages. apt keeps the running kernel and
@@ -32,9 +33,9 @@ func pruneScript(p pkgmgr.Patch, c system.Config) string {
 		return "prune() { :; }\n"
 	}
 	return `prune() {
-	unneeded=$(apt-get ` + pkgmgr.Quoted(autoremoveArgs(p, c)) + `) || finish "the search for old kernels"
+	unneeded=$(apt-get ` + shellword.Join(autoremoveArgs(p, c)...) + `) || finish "the search for old kernels"
 	old=$(echo "$unneeded" | grep -E '^(Remv|Purg) ' | cut -d ' ' -f 2 | grep -E '` + system.VersionedKernel.String() + `') || return 0
-	apt-get ` + pkgmgr.Quoted(pinnedOptions(p)) + ` --quiet --yes purge $old || finish "the removal of old kernels"
+	apt-get ` + shellword.Join(pinnedOptions(p)...) + ` --quiet --yes purge $old || finish "the removal of old kernels"
 }
 `
 }

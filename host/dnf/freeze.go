@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -137,5 +138,5 @@ func (d Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, installed pkgmgr.
 func (d Manager) Script(p pkgmgr.Patch, _ system.Config, changes []model.PackageChange) (string, error) {
 	return `[ ! -e attempt.2 ] || dnf --disablerepo='*' check --duplicates ||
 	finish "the check after an interruption, which needs 'dnf remove --duplicates',"
-` + pkgmgr.OwnCall + ` dnf --assumeyes --cacheonly ` + pkgmgr.Quoted(d.upgradeArgs(p, changes)) + ` || finish dnf`, nil
+` + pkgmgr.OwnCall + ` dnf --assumeyes --cacheonly ` + shellword.Join(d.upgradeArgs(p, changes)...) + ` || finish dnf`, nil
 }

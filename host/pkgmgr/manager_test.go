@@ -31,13 +31,6 @@ func TestChanged_OmitsManualUpdates(t *testing.T) {
 	fakehost.DeepEqual(t, changed, frozen[:1])
 }
 
-func TestQuoted_NotInterpretedByShell(t *testing.T) {
-	const text = `it's $(id) "x" *`
-	out, err := Run(t.Context(), "sh", "-c", "printf '[%s]' "+Quoted([]string{text, ""}))
-	fakehost.DeepEqual(t, err, nil)
-	fakehost.DeepEqual(t, out, "["+text+"][]")
-}
-
 func TestQuoteCause_HidesPassword(t *testing.T) {
 	got := QuoteCause("Hit:1 x\nE: Failed to fetch https://user:hunter2secret@mirror.example/InRelease  401\nReading package lists...\n")
 	if !strings.HasPrefix(got, "E: Failed to fetch") || strings.Contains(got, "hunter2secret") || strings.Contains(got, "Reading") {

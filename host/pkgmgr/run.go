@@ -90,12 +90,3 @@ func QuoteCause(output string) string {
 	}
 	return strings.Join(causes, " ")
 }
-
-// Quoted quotes arguments for sh.
-func Quoted(args []string) string {
-	var words []string
-	for _, arg := range args {
-		words = append(words, "'"+strings.ReplaceAll(arg, "'", `'\''`)+"'")
-	}
-	return strings.Join(words, " ")
-}

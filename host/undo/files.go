@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -108,12 +109,12 @@ func (k Kept) configLines(now entries) (before, after string) {
 			source := one.Dir.file(keptConfig + file)
 			if c, has := current[file]; has && !c.Retired {
 				if sum := apt.MD5Sum(file); disk.Exists(source) && sum != apt.MD5Sum(source) && one.Dir.lastWrote(file) {
-					before += "reset " + pkgmgr.Quoted([]string{file, source, sum}) + "\n"
+					before += "reset " + shellword.Join(file, source, sum) + "\n"
 				}
 				continue
 			}
 			if !disk.Exists(source) { // dpkg has forgotten that root had deleted it
-				before += "note_absent " + pkgmgr.Quoted([]string{file}) + "\n"
+				before += "note_absent " + shellword.Quote(file) + "\n"
 				continue
 			}
 			renamed = append(renamed, apt.MD5Sum(source))
@@ -122,13 +123,13 @@ func (k Kept) configLines(now entries) (before, after string) {
 					source = file + suffix
 				}
 			}
-			before += "put_back " + pkgmgr.Quoted([]string{file, source}) + "\n"
-			after += "refill " + pkgmgr.Quoted([]string{file, source}) + "\n"
+			before += "put_back " + shellword.Join(file, source) + "\n"
+			after += "refill " + shellword.Join(file, source) + "\n"
 		}
 		for _, file := range slices.Sorted(maps.Keys(current)) {
 			sum := apt.MD5Sum(file)
 			if !slices.Contains(known, file) && disk.ChangedAfter(file, since) && (sum == current[file].Default || slices.Contains(renamed, sum)) {
-				before += "drop " + pkgmgr.Quoted([]string{file, sum}) + "\n"
+				before += "drop " + shellword.Join(file, sum) + "\n"
 			}
 		}
 	}
@@ -182,8 +183,8 @@ func lostFileLines(p pkgmgr.Patch, k Kept, now entries) (lines string, err error
 			delete(modes[one.Name], f.Place)
 		}
 		if gone := slices.Sorted(maps.Keys(modes[one.Name])); len(gone) > 0 {
-			lines += "for file in " + pkgmgr.Quoted(gone) + `; do [ -e "$file" ] || [ -L "$file" ] || { ` +
-				dpkgCommand + " --install " + pkgmgr.Quoted([]string{oldDeb(p, one.Name)}) + " || finish dpkg; break; }; done\n"
+			lines += "for file in " + shellword.Join(gone...) + `; do [ -e "$file" ] || [ -L "$file" ] || { ` +
+				dpkgCommand + " --install " + shellword.Quote(oldDeb(p, one.Name)) + " || finish dpkg; break; }; done\n"
 		}
 	}
 	return lines, err

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -47,10 +48,10 @@ func (all entries) prepareForward(ctx context.Context, p pkgmgr.Patch, k Kept) (
 	for _, one := range k.Packages {
 		changes = append(changes, one.PackageChange)
 		if system.IsNew(one.PackageChange) {
-			marks += "apt-mark auto " + pkgmgr.Quoted([]string{one.Name}) + " || finish apt-mark\n"
+			marks += "apt-mark auto " + shellword.Quote(one.Name) + " || finish apt-mark\n"
 		}
 	}
-	lines := "apt-get --quiet --yes --no-remove " + pkgmgr.Quoted(undoArgs(p, changes)) + " || finish apt-get\n" + marks
+	lines := "apt-get --quiet --yes --no-remove " + shellword.Join(undoArgs(p, changes)...) + " || finish apt-get\n" + marks
 	if err := os.WriteFile(p.File("undo.sh"), fmt.Appendf(nil, undoScript, lines), 0o600); err != nil {
 		return nil, err
 	}

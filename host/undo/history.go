@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -196,7 +197,7 @@ func rotationLines(retain []keptDir) (lines string) {
 	for _, d := range keptDirs() {
 		serial, _ = strconv.Atoi(strings.TrimPrefix(string(d), earlierSuffix)) // KeptDir counts as 0
 		if !slices.Contains(retain, d) {
-			lines += "rm -rf " + pkgmgr.Quoted([]string{d.file("")}) + "\n"
+			lines += "rm -rf " + shellword.Quote(d.file("")) + "\n"
 		}
 	}
 	lines += "rm -rf " + KeptDir + keptReserve + "\n"

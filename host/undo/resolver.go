@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/host/disk"
-	"github.com/theseusd/theseus/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // No package owns resolvConf. Some replace it in a maintainer script, as systemd-resolved does, and their removal does not put it back.
@@ -23,7 +23,7 @@ func (k Kept) resolverLine(now entries) string {
 	for _, one := range k.going() {
 		scripts := disk.ReadText(now[one.Name].Info("preinst")) + disk.ReadText(now[one.Name].Info("postinst"))
 		if strings.Contains(scripts, "resolv.conf") && one.Dir.replacedResolver() {
-			return "copy " + pkgmgr.Quoted([]string{one.Dir.file(keptResolver), resolvConf}) + " && sync /etc " + resolvConf + "\n"
+			return "copy " + shellword.Join(one.Dir.file(keptResolver), resolvConf) + " && sync /etc " + resolvConf + "\n"
 		}
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/host/dnf"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -82,9 +83,9 @@ func transactionLines(files []string, removals []dnf.Header) (lines string) {
 		options = append(options, "--nodeps", "--replacefiles")
 	}
 	if len(files) > 0 {
-		lines = "twice upgrade " + pkgmgr.Quoted(append(options, files...)) + "\n"
+		lines = "twice upgrade " + shellword.Join(append(options, files...)...) + "\n"
 	}
-	return lines + "twice erase " + pkgmgr.Quoted(labels) + "\n"
+	return lines + "twice erase " + shellword.Join(labels...) + "\n"
 }
 
 // configLines returns the shell lines to run before and after the downgrade. They put back the configuration files that the patch
@@ -96,9 +97,9 @@ func (db rpmDatabase) configLines(k Kept) (before, after string) {
 			retired := !disk.Exists(file) && !slices.Contains(db.header(one.Name).Files, file)
 			byPatch := retired || one.Dir.lastWrote(file)
 			if sum := apt.MD5Sum(file); byPatch && apt.MD5Sum(source) != "" && sum != apt.MD5Sum(source) {
-				before += "note_untouched " + pkgmgr.Quoted([]string{file, sum}) + "\n"
+				before += "note_untouched " + shellword.Join(file, sum) + "\n"
 			}
-			after += "settle " + pkgmgr.Quoted([]string{file, source}) + "\n"
+			after += "settle " + shellword.Join(file, source) + "\n"
 		}
 	}
 	return before + "end_notes\n", after

@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -228,20 +229,20 @@ func writeUndoScript(p pkgmgr.Patch, k Kept, now entries) error {
 	}
 	before, after := k.configLines(now)
 	for _, one := range k.updates() {
-		before += "mend " + pkgmgr.Quoted([]string{one.Old.Name + ":" + one.Old.Arch, oldDeb(p, one.Name)}) + "\n"
+		before += "mend " + shellword.Join(one.Old.Name+":"+one.Old.Arch, oldDeb(p, one.Name)) + "\n"
 	}
-	lines := stop + before + "apt-get --quiet --yes " + pkgmgr.Quoted(undoArgs(p, k.reversed())) + " || finish apt-get\n" +
+	lines := stop + before + "apt-get --quiet --yes " + shellword.Join(undoArgs(p, k.reversed())...) + " || finish apt-get\n" +
 		lost + after + k.resolverLine(now) + enable
 	var manual []string
 	for _, one := range k.going() {
 		if e := now[one.Name]; system.IsNew(one.PackageChange) && one.mayPurge(e) {
-			lines += "dpkg --purge " + pkgmgr.Quoted([]string{e.Name + ":" + e.Arch}) + " || finish dpkg\n"
+			lines += "dpkg --purge " + shellword.Quote(e.Name+":"+e.Arch) + " || finish dpkg\n"
 		} else if one.Manual {
 			manual = append(manual, one.Name)
 		}
 	}
 	if len(manual) > 0 {
-		lines += "apt-mark manual " + pkgmgr.Quoted(manual) + " || finish apt-mark\n"
+		lines += "apt-mark manual " + shellword.Join(manual...) + " || finish apt-mark\n"
 	}
 	return os.WriteFile(p.File("undo.sh"), fmt.Appendf(nil, undoScript, lines), 0o600)
 }

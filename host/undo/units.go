@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 var unitFile = lazyregexp.New(`/systemd/system/[^/@]+\.(service|socket|timer|path)$`)
@@ -47,7 +48,7 @@ func unitLines(p pkgmgr.Patch, k Kept, now database) (before, after string, err 
 			info, err := os.Lstat(f.Place)
 			isUnit := err == nil && info.Mode().IsRegular() && unitFile.MatchString(f.Path) // a link is an alias of another unit
 			if isUnit && !slices.Contains(known, name) {
-				before += "retire " + pkgmgr.Quoted([]string{name}) + "\n"
+				before += "retire " + shellword.Quote(name) + "\n"
 			}
 		}
 	}
@@ -56,9 +57,9 @@ func unitLines(p pkgmgr.Patch, k Kept, now database) (before, after string, err 
 		if !slices.Contains(old, name) || filepath.Dir(link) == "/etc/systemd/system" { // there a link is a mask or an alias
 			continue
 		}
-		after += "systemctl enable -- " + pkgmgr.Quoted([]string{name}) + "\n"
+		after += "systemctl enable -- " + shellword.Quote(name) + "\n"
 		if slices.Contains(k.Units, name) {
-			after += "timeout 300 systemctl start -- " + pkgmgr.Quoted([]string{name}) + "\n"
+			after += "timeout 300 systemctl start -- " + shellword.Quote(name) + "\n"
 		}
 	}
 	return retireFunction + before, after, err

@@ -1,4 +1,4 @@
-// Package shellword quotes the words of commands that messages advise, so that they can be pasted into a shell.
+// Package shellword quotes the words of commands for a shell, in scripts and in the advice of messages.
 package shellword
 
 import "strings"
@@ -13,4 +13,13 @@ func Quote(text string) string {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// Join returns texts as so many arguments for sh.
+func Join(texts ...string) string {
+	words := make([]string, len(texts))
+	for i, text := range texts {
+		words[i] = Quote(text)
+	}
+	return strings.Join(words, " ")
 }

@@ -18,3 +18,11 @@ func TestQuote_OneArgument(t *testing.T) {
 		}
 	}
 }
+
+func TestJoin_NotInterpretedByShell(t *testing.T) {
+	const text = `it's $(id) "x" *`
+	out, err := exec.Command("sh", "-c", "printf '[%s]' "+Join(text, "", "a")).Output()
+	if err != nil || string(out) != "["+text+"][][a]" {
+		t.Errorf("got %s, %v", out, err)
+	}
+}
