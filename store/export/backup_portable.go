@@ -52,6 +52,16 @@ func foldNewer(value json.RawMessage) (json.RawMessage, error) {
 	return json.Marshal(old)
 }
 
+// withoutFailedOn returns a withheld version in the form that release 1.7 reads. Its reason names the host too.
+func withoutFailedOn(value json.RawMessage) (json.RawMessage, error) {
+	var w model.Withheld
+	if strictjson.Known(value, &w) != nil || w.FailedOn == "" {
+		return value, nil
+	}
+	w.FailedOn = ""
+	return json.Marshal(w)
+}
+
 // changedFields returns the top-level JSON fields of to that differ from those of from.
 func changedFields(from, to model.Upgrade) (map[string]json.RawMessage, error) {
 	var fields [2]map[string]json.RawMessage

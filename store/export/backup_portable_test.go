@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/evidence"
 )
 
 // fill sets every field of v recursively, so that none is omitted from its JSON.
@@ -91,13 +92,24 @@ func laterFields(v reflect.Value) (names []string) {
 }
 
 func TestWriter_OnlyLevel12Fields(t *testing.T) {
-	lines := bytes.Split(write(t, record(t, History, filled[model.Upgrade]())), []byte("\n"))
-	var written struct{ Value model.Upgrade }
+	wantLevel12[model.Upgrade](t, History)
+	wantLevel12[model.MigrationRecord](t, Migrations)
+	wantLevel12[[]model.OwedMigration](t, Migrations)
+	wantLevel12[model.Withheld](t, Withheld)
+	wantLevel12[Setting](t, Settings)
+	wantLevel12[evidence.Record](t, Evidence)
+	wantLevel12[model.User](t, Users)
+}
+
+func wantLevel12[T any](t *testing.T, kind string) {
+	t.Helper()
+	lines := bytes.Split(write(t, record(t, kind, filled[T]())), []byte("\n"))
+	var written struct{ Value T }
 	if err := json.Unmarshal(lines[1], &written); err != nil {
 		t.Fatal(err)
 	}
 	if names := laterFields(reflect.ValueOf(written.Value)); len(names) > 0 {
-		t.Errorf("release 1.7 refuses this backup: %v belong in atLevel12", names)
+		t.Errorf("the CLI of release 1.7 refuses a backup with these fields of %T: %v", written.Value, names)
 	}
 }
 
