@@ -137,8 +137,8 @@ func TestRestore_NewUpgradeSortsAsNewestInHistory(t *testing.T) {
 	newest := func() (id string) {
 		t.Helper()
 		if err := c.View(func(v *View) error {
-			u, _, err := Past{v}.Newest("")
-			if u != nil {
+			all, _, err := Past{v}.Since("")
+			for _, u := range all {
 				id = u.ID
 			}
 			return err

@@ -183,17 +183,6 @@ func withLatest(all []model.Upgrade, u model.Upgrade) []model.Upgrade {
 // Past gives access to the records, other than the upgrade itself, from which a receipt is built.
 type Past struct{ *View }
 
-// Newest returns this cluster's newest history entry and its key. u is nil if there is none, or if its key
-// equals seen.
-func (p Past) Newest(seen string) (u *model.Upgrade, key string, err error) {
-	k, raw := p.tx.Bucket(bucketHistory).Cursor().First()
-	if k == nil || string(k) == seen || len(k) > len(historyKey(0)) { // a longer key is from restoredKey, so the entry is another cluster's
-		return nil, seen, nil
-	}
-	u = &model.Upgrade{}
-	return u, string(k), decodeRecord(bucketHistory, k, raw, u)
-}
-
 // Since returns this cluster's history entries that are newer than the key seen, oldest first, and the newest key. With
 // an empty key it returns the entries of the last command that added any.
 func (p Past) Since(seen string) (all []*model.Upgrade, newest string, err error) {

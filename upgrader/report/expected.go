@@ -116,13 +116,8 @@ func lastSettled(up *model.Upgrade) (last time.Time) {
 	return last
 }
 
-// EndOfRollout estimates when the last member's turn ends. It returns "" if there is no basis for an
+// EndOfTurns estimates when the last member's turn ends. It returns "" if there is no basis for an
 // estimate, or if that time has passed. past holds the earlier upgrades, newest first.
-func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string {
-	return EndOfTurns(ledger.Picture{Upgrade: up}, past, now)
-}
-
-// EndOfTurns is like EndOfRollout, and knows from p which members are observers, and so may go in waves.
 func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
 	up := p.Upgrade
 	rows, probation := turnsLeft(up, p.Members), up.Options.Probation

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestEndOfRollout(t *testing.T) {
+func TestEndOfTurns(t *testing.T) {
 	now := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 	stamp := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339Nano) }
 	took := func(id string, d time.Duration) model.Progress {
@@ -62,7 +62,7 @@ func TestEndOfRollout(t *testing.T) {
 		if one.turn != "" {
 			one.up.Turn = &model.Turn{Member: one.turn, Claimed: true}
 		}
-		if got := EndOfRollout(one.up, one.summary, now); got != want {
+		if got := EndOfTurns(ledger.Picture{Upgrade: one.up}, one.summary, now); got != want {
 			t.Errorf("%s: %q, want %q", one.name, got, want)
 		}
 	}

@@ -26,14 +26,14 @@ func TestEstimates_UseHistoryOfSameService(t *testing.T) {
 		t.Errorf("theseusd is expected to take %s", got)
 	}
 	up := rollingKV(model.StepWaiting, stampOf(now))
-	if got := EndOfRollout(up, past, now); got != "2026-11-21T10:01:00Z" {
+	if got := EndOfTurns(ledger.Picture{Upgrade: up}, past, now); got != "2026-11-21T10:01:00Z" {
 		t.Errorf("kv is expected to end at %q", got)
 	}
-	if got := EndOfRollout(up, past[:2], now); got != "" {
+	if got := EndOfTurns(ledger.Picture{Upgrade: up}, past[:2], now); got != "" {
 		t.Errorf("without a history of its own, kv is expected to end at %s", got)
 	}
 	up.Archive.Services[0].Rollback, up.Options.Hold = model.RollbackUntilLast, true
-	if got := EndOfRollout(up, past, now); got != "" {
+	if got := EndOfTurns(ledger.Picture{Upgrade: up}, past, now); got != "" {
 		t.Errorf("with a hold before its point of no return, kv is expected to end at %s", got)
 	}
 }

@@ -123,17 +123,10 @@ func (v Situation) sharingFindings(p model.Progress) string {
 	return strings.Join(names, ", ")
 }
 
-// HostOrder orders two hosts for their turns, using the last survey. Hosts with an unhealthy service go
-// first, then those that lead the fewest services. Among equals the cluster's leader goes last.
-func HostOrder(s Observed, a, b string) int { return s.survey().ByRole(a, b) }
-
 // TurnOrder orders two hosts as a run does.
 func TurnOrder(up *model.Upgrade, s Observed, a, b model.Progress) int {
 	return kind.Of(up).Order(up, s.survey(), a, b)
 }
-
-// RankOrder orders two hosts by the answers of their rank commands.
-func RankOrder(a, b model.Progress) int { return spec.ByRank(a, b) }
 
 // HostObjection returns why, according to a survey, a host may not go out of service, or "".
 func HostObjection(s Observed, o model.Options, id string) string {

@@ -46,7 +46,7 @@ func TestHostOrder_UnhealthyFirstLeadersLast(t *testing.T) {
 		"leads ok sick": "n3 n2 n1",
 	} {
 		ids, s := []string{"n1", "n2", "n3"}, hostSurvey(states)
-		slices.SortStableFunc(ids, func(a, b string) int { return HostOrder(s, a, b) })
+		slices.SortStableFunc(ids, func(a, b string) int { return s.survey().ByRole(a, b) })
 		if got := strings.Join(ids, " "); got != want {
 			t.Errorf("%s: got %s, want %s", states, got, want)
 		}

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 func TestIdle_HandsOverToMinimumLeaderVersion(t *testing.T) {
@@ -41,13 +40,6 @@ func TestCompares_NotInRevert(t *testing.T) {
 
 func TestProving_UntilProof(t *testing.T) {
 	checkCases(t, areDone("n2"), func(c *scene) string { return Proving(c.u) }, cases[string]{"pending": {asIs, "n2"}, "passed": {isProved, ""}})
-}
-
-func TestAim_FollowsDirection(t *testing.T) {
-	checkCases(t, asIs, func(c *scene) string { return Look(c.u, c.s).Aim("n2") }, cases[string]{
-		"rolling":   {asIs, sample.NewImage},
-		"reverting": {inPhase(model.PhaseReverting), sample.OldImage},
-	})
 }
 
 func TestAwaited_ByPhase(t *testing.T) {

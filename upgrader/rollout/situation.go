@@ -134,17 +134,6 @@ func (v Situation) goesBack(id string) bool {
 	return slices.Contains(revertPhases(), v.U.Phase)
 }
 
-// Aim returns a member's target image.
-func (v Situation) Aim(id string) string {
-	if !v.goesBack(id) {
-		return v.unitOn(id).Target
-	}
-	if p := v.U.Member(id); p != nil {
-		return p.Image
-	}
-	return ""
-}
-
 // atTarget reports whether a member reports its target image and, on the way forward, the package's
 // version.
 func (v Situation) atTarget(id string) bool {
