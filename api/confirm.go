@@ -10,7 +10,7 @@ import (
 )
 
 // confirmed binds a write to the state in its header, if it has one, and refuses it if the records have another.
-func (g *gate) confirmed(next rest.Handler) rest.Handler {
+func (a *API) confirmed(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		values := r.Header.Values(confirm.Header)
 		if len(values) == 0 {
@@ -23,23 +23,23 @@ func (g *gate) confirmed(next rest.Handler) rest.Handler {
 		if err != nil {
 			return 0, nil, err
 		}
-		if err := g.compare(r, shown); err != nil {
+		if err := a.compareShown(r, shown); err != nil {
 			return 0, nil, err
 		}
 		return next(h, r.WithContext(confirm.With(r.Context(), shown)))
 	}
 }
 
-// compare refuses a state that the records no longer have. The log judges it again, but a request may propose nothing,
+// compareShown refuses a state that the records no longer have. The log judges it again, but a request may propose nothing,
 // and the log of an older protocol level cannot carry it.
-func (g *gate) compare(r *http.Request, shown confirm.State) error {
+func (a *API) compareShown(r *http.Request, shown confirm.State) error {
 	if !shown.Kind.OnRecord() {
 		return nil
 	}
-	if err := g.readIndex(r); err != nil { // another member may have shown it
+	if err := a.readIndex(r); err != nil { // another member may have shown it
 		return err
 	}
-	now, err := fsm.Read(g.store, func(v *fsm.View) (confirm.State, error) { return v.State(shown.Kind, shown.Name) })
+	now, err := fsm.Read(a.Store, func(v *fsm.View) (confirm.State, error) { return v.State(shown.Kind, shown.Name) })
 	if err == nil && now != shown {
 		return shown.Changed()
 	}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
@@ -12,53 +11,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Members lists and changes the cluster's members.
-type Members interface {
-	Peers(ctx context.Context) ([]model.Peer, error)
-	// Remove removes a member, by ID or name.
-	Remove(ctx context.Context, member string) error
-	// HandOver transfers leadership to a member, by ID or name, or to any voter if to is "".
-	HandOver(ctx context.Context, to string) error
-}
-
-// roles makes members observers or voters.
-type roles interface {
-	SetRole(ctx context.Context, member string, observer bool) error
-}
-
-// Absence decides whether the cluster can spare a member for a while.
-type Absence interface {
-	// MayStop describes the cluster without a member, given by ID or name. It returns a problem if
-	// stopping the member is unsafe.
-	MayStop(ctx context.Context, member string) (model.Absence, error)
-}
-
-// consensusRoutes serves membership and leadership.
-type consensusRoutes struct {
-	self    model.Member
-	records records
-	cluster Members
-	roles   roles
-	leader  func() (id string, ok bool)
-	absence Absence
-}
-
-func (a *consensusRoutes) peers(_ http.Header, r *http.Request) (int, any, error) {
-	peers, err := a.cluster.Peers(r.Context())
+func (a *API) listPeers(_ http.Header, r *http.Request) (int, any, error) {
+	peers, err := a.Cluster.Peers(r.Context())
 	return http.StatusOK, peers, err
 }
 
 // getLeader returns the leader's ID as a JSON string.
-func (a *consensusRoutes) getLeader(http.Header, *http.Request) (int, any, error) {
-	id, ok := a.leader()
+func (a *API) getLeader(http.Header, *http.Request) (int, any, error) {
+	id, ok := a.Cluster.Leader()
 	if !ok {
 		return 0, nil, consensus.NoLeader()
 	}
 	return http.StatusOK, id, nil
 }
 
-func (a *consensusRoutes) ownID(http.Header, *http.Request) (int, any, error) {
-	return http.StatusOK, a.self.ID, nil
+func (a *API) ownID(http.Header, *http.Request) (int, any, error) {
+	return http.StatusOK, a.Self.ID, nil
 }
 
 // haState describes the cluster and this member with Digital Rebar's field names. Its clients
@@ -85,16 +53,16 @@ type haState struct {
 	Observer            bool
 }
 
-func (a *consensusRoutes) state(http.Header, *http.Request) (int, any, error) {
+func (a *API) getState(http.Header, *http.Request) (int, any, error) {
 	s, err := a.ownState()
 	return http.StatusOK, s, err
 }
 
-func (a *consensusRoutes) ownState() (haState, error) {
-	leader, _ := a.leader()
-	s := haState{ConsensusEnabled: true, Valid: true, Roots: []struct{}{}, ServerHostname: a.self.Name,
-		ConsensusID: a.self.ID, ConsensusAddr: a.self.Raft, ApiUrl: a.self.API, Passive: leader != a.self.ID}
-	err := a.records.View(func(v *fsm.View) error {
+func (a *API) ownState() (haState, error) {
+	leader, _ := a.Cluster.Leader()
+	s := haState{ConsensusEnabled: true, Valid: true, Roots: []struct{}{}, ServerHostname: a.Self.Name,
+		ConsensusID: a.Self.ID, ConsensusAddr: a.Self.Raft, ApiUrl: a.Self.API, Passive: leader != a.Self.ID}
+	err := a.Store.View(func(v *fsm.View) error {
 		c, err := v.Cluster()
 		if err != nil {
 			return err
@@ -105,7 +73,7 @@ func (a *consensusRoutes) ownState() (haState, error) {
 			if m.ID == leader {
 				s.ActiveUri, s.ConsensusJoin = m.API, m.API
 			}
-			if m.ID == a.self.ID {
+			if m.ID == a.Self.ID {
 				s.Observer = m.Observer
 			}
 		}
@@ -119,35 +87,35 @@ type transferRequest struct {
 	To string `json:"to"`
 }
 
-func (a *consensusRoutes) transfer(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) transferLead(_ http.Header, r *http.Request) (int, any, error) {
 	var ask transferRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
-	return http.StatusAccepted, rest.Empty{}, a.cluster.HandOver(r.Context(), ask.To)
+	return http.StatusAccepted, rest.Empty{}, a.Cluster.HandOver(r.Context(), ask.To)
 }
 
-// lead makes this member the leader, which Digital Rebar calls active.
-func (a *consensusRoutes) lead(_ http.Header, r *http.Request) (int, any, error) {
-	return http.StatusOK, rest.Empty{}, a.cluster.HandOver(r.Context(), a.self.ID)
+// becomeActive makes this member the leader, which Digital Rebar calls active.
+func (a *API) becomeActive(_ http.Header, r *http.Request) (int, any, error) {
+	return http.StatusOK, rest.Empty{}, a.Cluster.HandOver(r.Context(), a.Self.ID)
 }
 
-// follow gives up leadership, if this member has it.
-func (a *consensusRoutes) follow(_ http.Header, r *http.Request) (int, any, error) {
-	switch leader, known := a.leader(); {
+// becomePassive gives up leadership, if this member has it.
+func (a *API) becomePassive(_ http.Header, r *http.Request) (int, any, error) {
+	switch leader, known := a.Cluster.Leader(); {
 	case !known:
 		return 0, nil, consensus.NoLeader()
-	case leader != a.self.ID:
+	case leader != a.Self.ID:
 		return http.StatusOK, rest.Empty{}, nil
 	}
-	return http.StatusOK, rest.Empty{}, a.cluster.HandOver(r.Context(), "")
+	return http.StatusOK, rest.Empty{}, a.Cluster.HandOver(r.Context(), "")
 }
 
-func (a *consensusRoutes) removeMember(_ http.Header, r *http.Request) (int, any, error) {
-	return http.StatusOK, rest.Empty{}, a.cluster.Remove(r.Context(), r.PathValue("id"))
+func (a *API) removeMember(_ http.Header, r *http.Request) (int, any, error) {
+	return http.StatusOK, rest.Empty{}, a.Cluster.Remove(r.Context(), r.PathValue("id"))
 }
 
-func (a *consensusRoutes) setRole(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) setRole(_ http.Header, r *http.Request) (int, any, error) {
 	var ask struct {
 		Role string `json:"role"`
 	}
@@ -157,12 +125,12 @@ func (a *consensusRoutes) setRole(_ http.Header, r *http.Request) (int, any, err
 	if ask.Role != "voter" && ask.Role != "observer" {
 		return 0, nil, model.Problemf(model.Malformed, "role %.40q: expected voter or observer", ask.Role)
 	}
-	return http.StatusOK, rest.Empty{}, a.roles.SetRole(r.Context(), r.PathValue("id"), ask.Role == "observer")
+	return http.StatusOK, rest.Empty{}, a.Cluster.SetRole(r.Context(), r.PathValue("id"), ask.Role == "observer")
 }
 
-// groups returns the voters and the clusters of the services, each with its spare budget.
-func (a *consensusRoutes) groups(_ http.Header, r *http.Request) (int, any, error) {
-	peers, err := a.cluster.Peers(r.Context())
+// listGroups returns the voters and the clusters of the services, each with its spare budget.
+func (a *API) listGroups(_ http.Header, r *http.Request) (int, any, error) {
+	peers, err := a.Cluster.Peers(r.Context())
 	if err != nil {
 		return 0, nil, err
 	}
@@ -170,10 +138,10 @@ func (a *consensusRoutes) groups(_ http.Header, r *http.Request) (int, any, erro
 	for _, peer := range peers {
 		silent[peer.ConsensusID] = peer.Offline
 	}
-	p, err := ledger.Look(a.records)
+	p, err := ledger.Look(a.Store)
 	if err != nil {
 		return 0, nil, err
 	}
-	leader, _ := a.leader()
+	leader, _ := a.Cluster.Leader()
 	return http.StatusOK, append([]report.Budget{report.VotersBudget(p, silent, leader)}, report.Budgets(p, silent)...), nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -14,46 +13,21 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// The code in events*.go streams changes to the objects that a client may read, as server-sent events or
+// This file streams changes to the objects that a client may read, as server-sent events or
 // over Digital Rebar's websocket protocol.
 //
 // Each client has a follower that reads the change feed in the records at the client's pace, so
 // writers never wait for readers. A client's position is just its place in the log, so it can
 // resume on any member.
 
-// EventRecords reads this member's copy of the replicated records.
-type EventRecords interface {
-	View(read func(*fsm.View) error) error
-	// Changed returns a channel that is closed at the next change.
-	Changed() <-chan struct{}
-	// Applied returns the index of the last applied log entry.
-	Applied() uint64
-	// Fault returns the error that stopped the store, or nil.
-	Fault() error
-}
-
-// EventKind is a type of object that has events.
-type EventKind struct {
+// eventKind is a type of object that has events.
+type eventKind struct {
 	List  rest.ListKind // its name is the event type
 	Path  string        // the route that lists the objects
 	Needs access.Role   // the role needed to read them
 	// Object returns an object as the API shows it, or model.NotFound if it was deleted. If Object is nil,
 	// the event carries the object.
 	Object func(key string) (any, error)
-}
-
-// EventSource provides the events for followers.
-type EventSource struct {
-	Records EventRecords
-	Kinds   []EventKind
-	// Write commits a command in the name of r's caller.
-	Write func(r *http.Request, op fsm.Op, body any) error
-	// Opened returns an error if a command cannot be proposed yet.
-	Opened func(op fsm.Op) error
-	// Committed returns the commit index known to this member.
-	Committed func() uint64
-	// ReadIndex waits until this member has applied every entry committed before the call.
-	ReadIndex func(ctx context.Context) error
 }
 
 const (
@@ -64,14 +38,14 @@ const (
 
 // follower reads the changes for one client. It belongs to one goroutine.
 type follower struct {
-	source *EventSource
-	role   access.Role
-	wants  func() []filter // at least one must match
-	once   bool            // do not wait for future events
-	over   bool            // set if once is true and all events have been read
-	at     position
-	queue  []change
-	lost   string // why events that follow position f.at are missing; "" if none are
+	api   *API
+	role  access.Role
+	wants func() []filter // at least one must match
+	once  bool            // do not wait for future events
+	over  bool            // set if once is true and all events have been read
+	at    position
+	queue []change
+	lost  string // why events that follow position f.at are missing; "" if none are
 }
 
 // change is a change that was read but not filtered yet.
@@ -82,21 +56,21 @@ type change struct {
 }
 
 // follow returns a follower that resumes after a position, or starts now if after is nil.
-func (s *EventSource) follow(ctx context.Context, role access.Role, after *position, wants func() []filter) (*follower, error) {
-	f := &follower{source: s, role: role, wants: wants, at: position{index: s.Records.Applied()}}
+func (a *API) follow(ctx context.Context, role access.Role, after *position, wants func() []filter) (*follower, error) {
+	f := &follower{api: a, role: role, wants: wants, at: position{index: a.Store.Applied()}}
 	if after == nil {
 		return f, nil
 	}
 	f.at = *after
-	if f.at.index <= s.Committed() {
+	if f.at.index <= a.Cluster.State().Committed {
 		return f, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, readIndexTimeout)
 	defer cancel()
-	if err := s.ReadIndex(ctx); err != nil {
+	if err := a.Cluster.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	if f.at.index > s.Committed() {
+	if f.at.index > a.Cluster.State().Committed {
 		f.lost = fmt.Sprintf("this cluster has not reached event ID %s yet: the ID is from another cluster, or the log was recovered from an older copy", f.at)
 	}
 	return f, nil
@@ -106,7 +80,7 @@ func (s *EventSource) follow(ctx context.Context, role access.Role, after *posit
 // the wait times out or f has no more to read. f.at may have advanced even then.
 func (f *follower) next(ctx context.Context) (model.Event, error) {
 	for began := time.Now(); ; {
-		changed := f.source.Records.Changed()
+		changed := f.api.Store.Changed()
 		if e, some, err := f.take(ctx); some || err != nil {
 			return e, err
 		}
@@ -162,15 +136,15 @@ func (f *follower) take(ctx context.Context) (e model.Event, some bool, err erro
 }
 
 // kind returns the named kind, if the client may see it.
-func (f *follower) kind(name string) (EventKind, bool) {
-	i := slices.IndexFunc(f.source.Kinds, func(k EventKind) bool { return k.List.Name == name && f.role.Covers(k.Needs) })
+func (f *follower) kind(name string) (eventKind, bool) {
+	i := slices.IndexFunc(f.api.eventKinds, func(k eventKind) bool { return k.List.Name == name && f.role.Covers(k.Needs) })
 	if i < 0 {
-		return EventKind{}, false
+		return eventKind{}, false
 	}
-	return f.source.Kinds[i], true
+	return f.api.eventKinds[i], true
 }
 
-func (k EventKind) object(c fsm.Change) (any, error) {
+func (k eventKind) object(c fsm.Change) (any, error) {
 	if k.Object == nil {
 		return c.Detail, nil
 	}
@@ -184,10 +158,10 @@ func (k EventKind) object(c fsm.Change) (any, error) {
 // reset returns the event that reports a gap. The client must then reload its objects, and receives every
 // later event.
 func (f *follower) reset() model.Event {
-	f.at = position{index: f.source.Records.Applied()}
+	f.at = position{index: f.api.Store.Applied()}
 	what := model.Reset{Reason: f.lost, Read: []string{}}
 	f.queue, f.lost = nil, ""
-	for _, k := range f.source.Kinds {
+	for _, k := range f.api.eventKinds {
 		if f.role.Covers(k.Needs) && !slices.Contains(what.Read, k.Path) {
 			what.Read = append(what.Read, k.Path)
 		}
@@ -197,12 +171,12 @@ func (f *follower) reset() model.Event {
 
 // read loads new changes, and reports whether there are any to process.
 func (f *follower) read() (more bool, err error) {
-	if err := f.source.Records.Fault(); err != nil {
+	if err := f.api.Store.Fault(); err != nil {
 		return false, err
 	}
 	var entries []fsm.FeedEntry
 	var index uint64
-	err = f.source.Records.View(func(v *fsm.View) (err error) {
+	err = f.api.Store.View(func(v *fsm.View) (err error) {
 		index = v.Index()
 		entries, err = v.Changes(f.at.after(), batch)
 		return err

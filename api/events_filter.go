@@ -17,7 +17,7 @@ type filter struct {
 }
 
 // parseFilter parses a filter. Keys may contain dots: everything before the field condition is the key.
-func (s *EventSource) parseFilter(input string) (f filter, err error) {
+func (a *API) parseFilter(input string) (f filter, err error) {
 	parts := strings.SplitN(input, ".", 3)
 	if len(parts) < 3 {
 		return f, malformed(input)
@@ -30,7 +30,7 @@ func (s *EventSource) parseFilter(input string) (f filter, err error) {
 			return f, malformed(input)
 		}
 		key = name[:i]
-		if f.objects, err = s.objectsWith(f.types, name[i+1:], value); err != nil {
+		if f.objects, err = a.objectsWith(f.types, name[i+1:], value); err != nil {
 			return f, err
 		}
 	}
@@ -46,10 +46,10 @@ func malformed(input string) error {
 }
 
 // objectsWith returns a field filter for each of the types that has the field. nil types means all.
-func (s *EventSource) objectsWith(types []string, name, value string) (map[string]func([]byte) bool, error) {
+func (a *API) objectsWith(types []string, name, value string) (map[string]func([]byte) bool, error) {
 	var refused error = model.Problemf(model.Malformed, "filter by %s=%s: events of the types %q have no fields to filter by: name one of the cluster's own event types", name, value, types)
 	fits := map[string]func([]byte) bool{}
-	for _, k := range s.Kinds {
+	for _, k := range a.eventKinds {
 		if types != nil && !slices.Contains(types, k.List.Name) {
 			continue
 		}

@@ -16,8 +16,8 @@ const (
 	objectLimit = 4 << 10 // bytes; small because events are stored for a while
 )
 
-// Post publishes a client's own event to all subscribers. The server sets its principal and time.
-func (s *EventSource) Post(_ http.Header, r *http.Request) (int, any, error) {
+// postEvent publishes a client's own event to all subscribers. The server sets its principal and time.
+func (a *API) postEvent(_ http.Header, r *http.Request) (int, any, error) {
 	var e struct {
 		model.Event
 		Object json.RawMessage
@@ -25,18 +25,18 @@ func (s *EventSource) Post(_ http.Header, r *http.Request) (int, any, error) {
 	if err := rest.ReadLoose(r, &e); err != nil {
 		return 0, nil, err
 	}
-	if err := s.checkPost(e.Event, e.Object); err != nil {
+	if err := a.checkPost(e.Event, e.Object); err != nil {
 		return 0, nil, err
 	}
-	if err := s.Opened(fsm.OpEventPost); err != nil {
+	if err := a.access.Opened(fsm.OpEventPost); err != nil {
 		return 0, nil, err
 	}
-	return http.StatusNoContent, nil, s.Write(r, fsm.OpEventPost, fsm.EventPost{Type: e.Type, Action: e.Action, Key: e.Key, Object: e.Object})
+	return http.StatusNoContent, nil, a.access.Write(r, fsm.OpEventPost, fsm.EventPost{Type: e.Type, Action: e.Action, Key: e.Key, Object: e.Object})
 }
 
 // checkPost refuses an event that no filter could select, or that could be mistaken for an event that the
 // cluster itself emits.
-func (s *EventSource) checkPost(e model.Event, object json.RawMessage) error {
+func (a *API) checkPost(e model.Event, object json.RawMessage) error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Refused, format, args...).About("events", e.Key)
 	}
@@ -45,7 +45,7 @@ func (s *EventSource) checkPost(e model.Event, object json.RawMessage) error {
 			return refuse("%s %q: expected a word without spaces or any of . , * =", name, word)
 		}
 	}
-	ours := slices.ContainsFunc(s.Kinds, func(k EventKind) bool { return k.List.Name == e.Type })
+	ours := slices.ContainsFunc(a.eventKinds, func(k eventKind) bool { return k.List.Name == e.Type })
 	switch {
 	case ours || e.Type == model.EventReset || e.Type == typeSocket:
 		return refuse("Type %q: reserved for the cluster's own events: choose another type", e.Type)

@@ -24,9 +24,9 @@ const (
 	filtersLimit = 1000             // maximum number of filters per client
 )
 
-// Socket serves Digital Rebar's websocket protocol. Clients register for events with messages, and each
+// eventSocket serves Digital Rebar's websocket protocol. Clients register for events with messages, and each
 // message gets an event of type websocket in reply.
-func (s *EventSource) Socket(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) eventSocket(_ http.Header, r *http.Request) (int, any, error) {
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
 		return 0, nil, &rest.Refusal{Status: http.StatusUpgradeRequired, Header: map[string]string{"Upgrade": "websocket"},
 			Message: "this is a websocket endpoint: connect with a websocket client, or read /api/v3/events"}
@@ -34,8 +34,8 @@ func (s *EventSource) Socket(_ http.Header, r *http.Request) (int, any, error) {
 	if err := fits(r.Header); err != nil {
 		return 0, nil, err
 	}
-	c := &socket{source: s}
-	f, err := s.follow(r.Context(), access.LoginOf(r).Role, nil, c.wants)
+	c := &socket{api: a}
+	f, err := a.follow(r.Context(), access.LoginOf(r).Role, nil, c.wants)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -75,8 +75,8 @@ func fits(h http.Header) error {
 
 // socket is the websocket of one client.
 type socket struct {
-	source *EventSource
-	conn   *websocket.Conn
+	api  *API
+	conn *websocket.Conn
 
 	mu         sync.Mutex // guards the fields below
 	registered map[string]filter
@@ -131,7 +131,7 @@ func (c *socket) handleMessage(message string) error {
 	word, input, _ := strings.Cut(strings.TrimSpace(message), " ")
 	switch word {
 	case "register":
-		f, err := c.source.parseFilter(input)
+		f, err := c.api.parseFilter(input)
 		if err != nil || !c.register(input, f) {
 			return &closeReason{websocket.StatusPolicyViolation, "register: expected TYPE.ACTION.KEY or TYPE.ACTION.KEY.FIELD=VALUE, and at most 1000 filters"}
 		}
@@ -149,7 +149,7 @@ func (c *socket) register(input string, f filter) bool {
 	if c.registered == nil {
 		c.registered = map[string]filter{}
 	}
-	f.since = c.source.Records.Applied()
+	f.since = c.api.Store.Applied()
 	c.registered[input] = f
 	return len(c.registered) <= filtersLimit
 }

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/theseusd/theseus/api/access"
-	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -53,9 +53,22 @@ func (m *eventsMember) catchUp(most int) {
 	m.Apply(rest[:min(len(rest), most)])
 }
 
-func (m *eventsMember) source() *EventSource {
-	return &EventSource{Records: m, Committed: m.Applied, Kinds: []EventKind{{List: rest.ListKindOf[model.Profile]("profiles", "Name"), Path: "/profiles", Needs: access.Viewer, Object: func(string) (any, error) { return nil, nil }}},
-		ReadIndex: func(context.Context) error { m.catchUp(len(m.log.entries)); return nil }}
+// eventsCluster knows only the commits that its member has applied, until it is asked to catch up.
+type eventsCluster struct {
+	Cluster
+	member *eventsMember
+}
+
+func (c eventsCluster) State() consensus.State { return consensus.State{Committed: c.member.Applied()} }
+
+func (c eventsCluster) ReadIndex(context.Context) error {
+	c.member.catchUp(len(c.member.log.entries))
+	return nil
+}
+
+func (m *eventsMember) source() *API {
+	profiles := eventKind{List: kindOfProfiles(), Path: "/profiles", Needs: access.Viewer, Object: func(string) (any, error) { return nil, nil }}
+	return &API{Deps: Deps{Store: m.Store, Cluster: eventsCluster{member: m}}, eventKinds: []eventKind{profiles}}
 }
 
 // follow reads the events after a position, up to the given number.
@@ -157,7 +170,7 @@ func TestFollower_OneShotReadGetsAllEvents(t *testing.T) {
 		}
 		m.catchUp(len(l.entries))
 		s := m.source()
-		s.Kinds[0].Object = func(name string) (any, error) {
+		s.eventKinds[0].Object = func(name string) (any, error) {
 			<-time.After(heartbeat / batch)
 			return model.Profile{Name: name}, nil
 		}
@@ -195,7 +208,7 @@ func TestFollower_CancelWhileFiltering(t *testing.T) {
 		}
 		m.catchUp(len(l.entries))
 		s := m.source()
-		s.Kinds[0].Object = func(name string) (any, error) {
+		s.eventKinds[0].Object = func(name string) (any, error) {
 			<-time.After(time.Second)
 			return model.Profile{Name: name}, nil
 		}

@@ -11,16 +11,13 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// StreamParams returns the query parameters of Stream.
-func StreamParams() []string { return []string{"after", "filter", "once"} }
-
-// Stream serves server-sent events, from now on or after the last event that the client has seen.
-func (s *EventSource) Stream(h http.Header, r *http.Request) (int, any, error) {
+// eventStream serves server-sent events, from now on or after the last event that the client has seen.
+func (a *API) eventStream(h http.Header, r *http.Request) (int, any, error) {
 	after, err := seen(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	wants, err := s.requestedFilters(r)
+	wants, err := a.requestedFilters(r)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -28,7 +25,7 @@ func (s *EventSource) Stream(h http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	f, err := s.follow(r.Context(), access.LoginOf(r).Role, after, wants)
+	f, err := a.follow(r.Context(), access.LoginOf(r).Role, after, wants)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -54,7 +51,7 @@ func seen(r *http.Request) (*position, error) {
 }
 
 // requestedFilters returns the query's filter, or one that matches all events.
-func (s *EventSource) requestedFilters(r *http.Request) (func() []filter, error) {
+func (a *API) requestedFilters(r *http.Request) (func() []filter, error) {
 	input, came, err := rest.QueryValue(r, "filter")
 	if err != nil {
 		return nil, err
@@ -62,7 +59,7 @@ func (s *EventSource) requestedFilters(r *http.Request) (func() []filter, error)
 	if !came {
 		input = "*.*.*"
 	}
-	f, err := s.parseFilter(input)
+	f, err := a.parseFilter(input)
 	return func() []filter { return []filter{f} }, err
 }
 

@@ -27,12 +27,12 @@ type fullState struct {
 	Nodes []haNode
 }
 
-func (a *consensusRoutes) fullState(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) getFullState(_ http.Header, r *http.Request) (int, any, error) {
 	own, err := a.ownState()
 	if err != nil {
 		return 0, nil, err
 	}
-	peers, err := a.cluster.Peers(r.Context())
+	peers, err := a.Cluster.Peers(r.Context())
 	if err != nil {
 		return 0, nil, err
 	}
@@ -52,7 +52,7 @@ const (
 
 // failOverSafe reports whether another voter has all the entries that the leader had when the request
 // arrived, and so could take over immediately.
-func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) failOverSafe(_ http.Header, r *http.Request) (int, any, error) {
 	wait, err := failOverWait(r)
 	if err != nil {
 		return 0, nil, err
@@ -60,7 +60,7 @@ func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any
 	over := time.After(wait)
 	var target uint64
 	for {
-		peers, err := a.cluster.Peers(r.Context())
+		peers, err := a.Cluster.Peers(r.Context())
 		if err != nil {
 			return 0, nil, err
 		}
@@ -82,8 +82,8 @@ func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any
 
 // safeToStop returns 200 only if the member may be stopped now, so that scripts can test the
 // status.
-func (a *consensusRoutes) safeToStop(_ http.Header, r *http.Request) (int, any, error) {
-	left, err := a.absence.MayStop(r.Context(), r.PathValue("name"))
+func (a *API) safeToStop(_ http.Header, r *http.Request) (int, any, error) {
+	left, err := a.Absence.MayStop(r.Context(), r.PathValue("name"))
 	return http.StatusOK, left, err
 }
 
@@ -101,7 +101,7 @@ func failOverWait(r *http.Request) (time.Duration, error) {
 
 // introduction always returns an error. In Digital Rebar this route hands out the cluster's private keys, which
 // Theseus never does.
-func (a *consensusRoutes) introduction(http.Header, *http.Request) (int, any, error) {
+func (a *API) introduction(http.Header, *http.Request) (int, any, error) {
 	return 0, nil, model.Problemf(model.Forbidden,
 		"an introduction would contain the private keys of the cluster, which never leave the members: create a join token instead (`theseus system ha join-token`, POST /api/v3/system/consensus/tokens)")
 }

@@ -4,13 +4,11 @@ import (
 	"context"
 	"net/http"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/target"
-	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -19,30 +17,13 @@ const (
 	readLimit  = 10 * time.Second // timeout of a consistent read
 )
 
-// gate admits a request once this member can answer it: its dependencies are open, its store has
+// This file admits a request once this member can answer it: its dependencies are open, its store has
 // not stopped, and its records are fresh enough.
-type gate struct {
-	started  chan struct{}
-	awaited  atomic.Pointer[string] // reason for a slow start
-	draining atomic.Bool            // the server is about to restart
-
-	// The fields below may be read only after started is closed.
-	self    string // this member's ID
-	store   *store.Store
-	cluster Cluster
-	public  bool // the metrics need no login
-}
-
-// open releases waiting requests. Call it once.
-func (g *gate) open(d Deps) {
-	g.self, g.store, g.cluster, g.public = d.Self.ID, d.Store, d.Cluster, d.MetricsPublic
-	close(g.started)
-}
 
 // starting returns why this member does not serve yet.
-func (g *gate) starting() *model.Problem {
+func (a *API) starting() *model.Problem {
 	why := "its store is not open yet"
-	if reason := g.awaited.Load(); reason != nil {
+	if reason := a.awaited.Load(); reason != nil {
 		why = *reason
 	}
 	return model.Problemf(model.Unavailable, "this member is starting: %s", why)
@@ -50,20 +31,20 @@ func (g *gate) starting() *model.Problem {
 
 // whenStarted holds a request until the dependencies are open, which takes milliseconds after a
 // swap.
-func (g *gate) whenStarted(next rest.Handler) rest.Handler {
+func (a *API) whenStarted(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		select {
-		case <-g.started:
+		case <-a.started:
 			return next(h, r)
 		default:
 		}
 		limit := time.NewTimer(startLimit)
 		defer limit.Stop()
 		select {
-		case <-g.started:
+		case <-a.started:
 			return next(h, r)
 		case <-limit.C:
-			return 0, nil, g.starting()
+			return 0, nil, a.starting()
 		case <-r.Context().Done():
 			return 0, nil, r.Context().Err()
 		}
@@ -71,21 +52,21 @@ func (g *gate) whenStarted(next rest.Handler) rest.Handler {
 }
 
 // atOnce combines whenStarted and unlessStopped, but refuses a request instead of waiting for the start.
-func (g *gate) atOnce(next rest.Handler) rest.Handler {
+func (a *API) atOnce(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		select {
-		case <-g.started:
-			return g.unlessStopped(next)(h, r)
+		case <-a.started:
+			return a.unlessStopped(next)(h, r)
 		default:
-			return 0, nil, g.starting()
+			return 0, nil, a.starting()
 		}
 	}
 }
 
 // unlessStopped refuses every request if the store has stopped (S11).
-func (g *gate) unlessStopped(next rest.Handler) rest.Handler {
+func (a *API) unlessStopped(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
-		if err := g.store.Fault(); err != nil {
+		if err := a.Store.Fault(); err != nil {
 			return 0, nil, err
 		}
 		return next(h, r)
@@ -93,31 +74,31 @@ func (g *gate) unlessStopped(next rest.Handler) rest.Handler {
 }
 
 // indexed adds the applied index to the response of a write.
-func (g *gate) indexed(next rest.Handler) rest.Handler {
+func (a *API) indexed(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		status, body, err := next(h, r)
-		g.setIndex(h)
+		a.setIndex(h)
 		return status, body, err
 	}
 }
 
 // current adds the applied index to the response of a read. For a consistent read it first brings
 // the store up to date.
-func (g *gate) current(next rest.Handler) rest.Handler {
+func (a *API) current(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
-		if err := g.catchUp(r); err != nil {
+		if err := a.catchUp(r); err != nil {
 			return 0, nil, err
 		}
-		g.setIndex(h) // set before reading, so the response is at least as new as the index
+		a.setIndex(h) // set before reading, so the response is at least as new as the index
 		return next(h, r)
 	}
 }
 
 // reread brings the store up to date before a read-modify-write. The client may have read newer
 // data from another member.
-func (g *gate) reread(next rest.Handler) rest.Handler {
+func (a *API) reread(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
-		if err := g.readIndex(r); err != nil {
+		if err := a.readIndex(r); err != nil {
 			return 0, nil, err
 		}
 		return next(h, r)
@@ -126,23 +107,23 @@ func (g *gate) reread(next rest.Handler) rest.Handler {
 
 // named adds the upgrade that a request names, if any, to the request's context. In either case it brings the
 // store up to date, since the client may have seen a newer state of the upgrade on another member.
-func (g *gate) named(next rest.Handler) rest.Handler {
+func (a *API) named(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		name, err := namedRun(r)
 		if err != nil {
 			return 0, nil, err
 		}
 		if name == "" {
-			return g.reread(next)(h, r)
+			return a.reread(next)(h, r)
 		}
-		return g.reread(g.unambiguous(next))(h, r.WithContext(target.With(r.Context(), name)))
+		return a.reread(a.unambiguous(next))(h, r.WithContext(target.With(r.Context(), name)))
 	}
 }
 
 // unambiguous refuses a request whose context names more than one run.
-func (g *gate) unambiguous(next rest.Handler) rest.Handler {
+func (a *API) unambiguous(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
-		p, err := ledger.Look(g.store)
+		p, err := ledger.Look(a.Store)
 		if err != nil {
 			return 0, nil, err
 		}
@@ -166,20 +147,20 @@ func namedRun(r *http.Request) (string, error) {
 	return names[0], nil
 }
 
-func (g *gate) setIndex(h http.Header) {
-	h.Set("X-Theseus-Index", strconv.FormatUint(g.store.Applied(), 10))
+func (a *API) setIndex(h http.Header) {
+	h.Set("X-Theseus-Index", strconv.FormatUint(a.Store.Applied(), 10))
 }
 
-func (g *gate) catchUp(r *http.Request) error {
+func (a *API) catchUp(r *http.Request) error {
 	consistent, err := rest.QuerySwitch(r, "consistent")
 	if !consistent || err != nil {
 		return err
 	}
-	return g.readIndex(r)
+	return a.readIndex(r)
 }
 
-func (g *gate) readIndex(r *http.Request) error {
+func (a *API) readIndex(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), readLimit)
 	defer cancel()
-	return g.cluster.ReadIndex(ctx)
+	return a.Cluster.ReadIndex(ctx)
 }

@@ -1,27 +1,18 @@
 package api
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/model"
 )
 
-// guards knows the settings that keep updates from hosts: first hosts, approvals, blackouts, alerts and withheld versions.
-type guards interface {
-	WatchGuards() (lost func() ([]string, error), err error)
-	// These two say in one line what a bake relies on.
-	ScheduleReliance(ctx context.Context, schedule model.PatchSchedule) (string, error)
-	RunReliance(ctx context.Context, run string) (string, error)
-}
-
-// guarded adds the field warnings to the answer of a write that takes hosts or versions out from under a guard.
+// guarded adds the field warnings to the answer of a write that takes hosts or versions out from under a guard:
+// a first host, an approval, a blackout, an alert or a withheld version.
 func (a *API) guarded(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		// A failed read must not refuse the write, which may be the repair of the cluster.
-		lost, unknown := a.guards.WatchGuards()
+		lost, unknown := a.Hosts.WatchGuards()
 		status, body, err := next(h, r)
 		if err != nil {
 			return status, body, err

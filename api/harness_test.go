@@ -30,7 +30,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/logtail"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/notify"
@@ -52,6 +51,7 @@ const (
 
 // soloCluster is a one-member cluster that applies proposals directly, without Raft.
 type soloCluster struct {
+	loopback
 	store *store.Store
 
 	mu      sync.Mutex // guards the fields below
@@ -130,6 +130,7 @@ func (c *soloCluster) Peers(context.Context) ([]model.Peer, error) {
 func (c *soloCluster) Remove(_ context.Context, member string) error {
 	return c.ask("remove " + member)
 }
+func (*soloCluster) SetRole(context.Context, string, bool) error { return nil }
 func (c *soloCluster) HandOver(_ context.Context, to string) error {
 	return c.ask("hand over to " + to)
 }
@@ -268,9 +269,11 @@ func (s *script) Complete(_ context.Context, body []byte, by string) error {
 	return s.err
 }
 
-func (s *script) Pause(_ context.Context, by string) error    { return s.steered("pause", by) }
-func (s *script) Resume(_ context.Context, by string) error   { return s.steered("resume", by) }
-func (s *script) Rollback(_ context.Context, by string) error { return s.steered("rollback", by) }
+func (s *script) Pause(_ context.Context, by string) error  { return s.steered("pause", by) }
+func (s *script) Resume(_ context.Context, by string) error { return s.steered("resume", by) }
+func (s *script) RollbackIgnoring(_ context.Context, by string, ignore []string) error {
+	return s.steered(strings.Join(append([]string{"rollback"}, ignore...), " "), by)
+}
 
 func (s *script) steered(how, by string) error {
 	s.mu.Lock()
@@ -286,16 +289,17 @@ type process struct{}
 
 func (process) Connections() int          { return 2 }
 func (process) Size() (store.Size, error) { return store.Size{Free: 1}, nil }
-func (process) Log() []logtail.Line {
-	return []logtail.Line{{Level: "info", Message: "serving", Data: []string{}}}
-}
 func (process) Certificate() (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{[]byte("leaf"), []byte("ca")}, PrivateKey: "secret of the inside"}, nil
 }
-func (process) LostLines() int64 { return 0 }
+func (process) Report() MemberReport { return MemberReport{} }
+func (process) Secrets() []string    { return []string{"known-password"} }
+func (process) LostLines() int64     { return 0 }
 func (process) Certificates() map[string]time.Time {
 	return map[string]time.Time{"ca": time.Unix(2e9, 0)}
 }
+
+func (*script) ServiceCalls() ([]string, error) { return nil, nil }
 
 func (s *script) Issues() ([]string, error) { return s.issues, nil }
 
@@ -329,8 +333,6 @@ func (s *script) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 func (s *script) StartRestart(_ context.Context, name string, _ []byte, _ string) (string, error) {
 	return "", model.Problemf(model.NotFound, "no host has adopted a service %q", name)
 }
-
-func (s *script) SetRole(context.Context, string, bool) error { return s.err }
 
 // steered wraps a runner's jobs, and records the requests to control a migration.
 type steered struct {
@@ -389,7 +391,7 @@ func newMemberFor(t testing.TB, c model.Cluster, role string) *member {
 			t.Errorf("close the store: %v", err)
 		}
 	})
-	m := &member{t: t, cluster: &soloCluster{store: s}, upgrader: newScript(), hosts: &fakeHosts{}, logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
+	m := &member{t: t, cluster: &soloCluster{loopback: loopback{}, store: s}, upgrader: newScript(), hosts: &fakeHosts{}, logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
 	m.jobs = &steered{Runner: jobs.New(jobs.Config{Store: s, Cluster: leading{m.cluster}, Self: model.Member{ID: "m1", Name: "n1", Boot: "b"},
 		Actions: map[string]jobs.Action{"work": m.doWork},
 		Carried: func(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }, Log: newQuiet()})}
@@ -453,24 +455,22 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 }
 
 func (m *member) deps() Deps {
-	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: stage.NewKeys(stage.TrustConfig{Records: m.cluster.store}), Process: process{},
-		Withholder: m.hosts, Patching: m.hosts, Updates: m.hosts, Steering: m.hosts, Guards: m.hosts, Setup: m.hosts,
-		Services: oneService{}, Clients: oneService{}, Calls: oneService{},
-		Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
-		Support:  m.collector(),
-		Restarts: failedRestart{},
+	return Deps{
+		Self:  model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"},
+		Store: m.cluster.store, Keys: stage.NewKeys(stage.TrustConfig{Records: m.cluster.store}), Tail: sampleTail(),
+		Process: process{}, Cluster: m.cluster, Upgrader: oneService{}, Restarts: failedRestart{}, Hosts: m.hosts, Jobs: m.jobs,
+		Status: m.upgrader, Control: m.upgrader, Uploads: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader,
+		Backups: backupScript{m.upgrader}, Migrations: m.upgrader,
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
-		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}
+	}
 }
 
 // oneService is a fake for a cluster whose hosts have adopted one service, kv.
 type oneService struct{}
 
-func (oneService) List(context.Context) ([]model.Service, error) {
+func (oneService) Services(context.Context) ([]model.Service, error) {
 	return []model.Service{{Name: "kv", Version: "1.0.0", Members: []model.ServiceMember{{Name: "n1", Version: "1.0.0", Image: "sha256:tree", Healthy: true}}}}, nil
 }
-
-func (oneService) ServiceCalls() ([]string, error) { return nil, nil }
 
 func (oneService) ClientNotes(context.Context, string) (map[string][]string, error) { return nil, nil }
 
@@ -593,14 +593,3 @@ func (m *member) eventually(t testing.TB, what string, is func() bool) {
 		}
 	}
 }
-
-// The real implementations satisfy the API's interfaces.
-var (
-	_ Cluster  = (*cluster.Node)(nil)
-	_ Control  = (*control.Service)(nil)
-	_ Checker  = (*control.Checker)(nil)
-	_ Verifier = (*control.Verifier)(nil)
-	_ Absence  = (*control.StopJudge)(nil)
-	_ Uploads  = (*stage.Receiver)(nil)
-	_ Status   = (*control.Status)(nil)
-)

@@ -39,13 +39,13 @@ func (c check) String() string {
 
 // readyz reports whether this member should receive requests. With ?verbose it also lists the
 // conditions that hold.
-func (g *gate) readyz(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) readyz(_ http.Header, r *http.Request) (int, any, error) {
 	verbose, err := rest.QuerySwitch(r, "verbose")
 	if err != nil {
 		return 0, nil, err
 	}
 	var all, bad []string
-	for _, c := range g.checks() {
+	for _, c := range a.readiness() {
 		all = append(all, c.String())
 		if c.reason != "" {
 			bad = append(bad, c.reason)
@@ -63,36 +63,36 @@ func (g *gate) readyz(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // readinessChecks returns whether each readiness condition holds, by name.
-func (g *gate) readinessChecks() map[string]bool {
+func (a *API) readinessChecks() map[string]bool {
 	all := map[string]bool{}
-	for _, c := range g.checks() {
+	for _, c := range a.readiness() {
 		all[c.name] = c.reason == ""
 	}
 	return all
 }
 
-func (g *gate) checks() []check {
+func (a *API) readiness() []check {
 	serving := check{name: "serving"}
-	if g.draining.Load() {
+	if a.draining.Load() {
 		serving.reason = "this member is about to restart: open a new connection"
 	}
 	select {
-	case <-g.started:
+	case <-a.started:
 	default:
-		return []check{serving, {name: "started", reason: strings.Join(g.starting().Messages, "; ")}}
+		return []check{serving, {name: "started", reason: strings.Join(a.starting().Messages, "; ")}}
 	}
 	sound, log, led := check{name: "store"}, check{name: "log"}, check{name: "leader"}
-	if err := g.store.Fault(); err != nil {
+	if err := a.Store.Fault(); err != nil {
 		sound.reason = err.Error()
 	}
-	if why := g.cluster.Unable()[g.self]; why != "" {
+	if why := a.Cluster.Unable()[a.Self.ID]; why != "" {
 		log.reason = "this member " + why
 	}
-	switch _, ok := g.cluster.Leader(); {
-	case g.cluster.Removed():
+	switch _, ok := a.Cluster.Leader(); {
+	case a.Cluster.Removed():
 		led.reason = model.MemberRemoved
 	case !ok:
-		led.reason = cmp.Or(g.cluster.NoLeader(), "there is no leader")
+		led.reason = cmp.Or(a.Cluster.NoLeader(), "there is no leader")
 	}
 	return []check{serving, {name: "started"}, sound, log, led}
 }

@@ -24,14 +24,8 @@ const (
 	actsLimit   = 1000 // maximum page size
 )
 
-// historyRoutes serves the audit trail and past upgrades.
-type historyRoutes struct {
-	records  records
-	patching patchStatus
-}
-
 // listActs returns the newest audit lines, optionally before an index or of one class.
-func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) listActs(_ http.Header, r *http.Request) (int, any, error) {
 	limit, err := rest.QueryNumber(r, "limit", actsDefault, 1, actsLimit)
 	if err != nil {
 		return 0, nil, err
@@ -48,7 +42,7 @@ func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, model.Problemf(model.Malformed, "class: the audit trail has no class %q: expected one of %s", class, strings.Trim(fmt.Sprint(all), "[]"))
 	}
 	var acts []model.Act
-	err = a.records.View(func(v *fsm.View) (err error) {
+	err = a.Store.View(func(v *fsm.View) (err error) {
 		if one {
 			acts, err = fsm.Past{View: v}.ActsOf(model.AuditClass(class), uint64(before), limit)
 		} else {
@@ -59,37 +53,35 @@ func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, erro
 	return http.StatusOK, acts, err
 }
 
-func (a *historyRoutes) list(http.Header, *http.Request) (int, any, error) {
-	all, err := fsm.Read(a.records, report.History)
+func (a *API) listHistory(http.Header, *http.Request) (int, any, error) {
+	all, err := fsm.Read(a.Store, report.History)
 	return http.StatusOK, all, err
 }
 
-func (a *historyRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
-	one, err := report.ReadHistoryItem(a.records, callsOf(a.patching), r.PathValue("id"))
+func (a *API) getHistory(_ http.Header, r *http.Request) (int, any, error) {
+	one, err := report.ReadHistoryItem(a.Store, a.operatorCalls, r.PathValue("id"))
 	return http.StatusOK, one, err
 }
 
-// callsOf returns a reader of the reasons why patching needs a person.
-func callsOf(status patchStatus) func(time.Time) ([]model.OperatorCall, error) {
-	return func(now time.Time) ([]model.OperatorCall, error) {
-		p, err := status.Patching(now)
-		return p.Calls, err
-	}
+// operatorCalls returns the reasons why patching needs a person.
+func (a *API) operatorCalls(now time.Time) ([]model.OperatorCall, error) {
+	p, err := a.Hosts.Patching(now)
+	return p.Calls, err
 }
 
-// lines returns the parsed transcript of a past upgrade.
-func (a *historyRoutes) lines(_ http.Header, r *http.Request) (int, any, error) {
-	all, err := fsm.Find(a.records, report.HistoryLines, r.PathValue("id"))
+// historyLines returns the parsed transcript of a past upgrade.
+func (a *API) historyLines(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := fsm.Find(a.Store, report.HistoryLines, r.PathValue("id"))
 	return http.StatusOK, all, err
 }
 
 // currentLines returns the parsed transcript of the recorded upgrade.
-func (a *historyRoutes) currentLines(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) currentLines(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := namedRun(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	p, err := ledger.Look(a.records)
+	p, err := ledger.Look(a.Store)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -103,14 +95,14 @@ func (a *historyRoutes) currentLines(_ http.Header, r *http.Request) (int, any, 
 	return http.StatusOK, report.Lines(p.Upgrade, slices.Collect(maps.Values(p.Members))), nil
 }
 
-func (a *historyRoutes) receipt(_ http.Header, r *http.Request) (int, any, error) {
-	one, err := fsm.Find(a.records, findReceipt, r.PathValue("id"))
+func (a *API) getReceipt(_ http.Header, r *http.Request) (int, any, error) {
+	one, err := fsm.Find(a.Store, findReceipt, r.PathValue("id"))
 	return http.StatusOK, one.Receipt, err
 }
 
-func (a *historyRoutes) receiptCA(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) getReceiptCA(_ http.Header, r *http.Request) (int, any, error) {
 	var ca struct{ Certificate string }
-	err := a.records.View(func(v *fsm.View) error {
+	err := a.Store.View(func(v *fsm.View) error {
 		one, err := findReceipt(v, r.PathValue("id"))
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ var reportFormats = map[string]struct {
 	"html": {"text/html; charset=utf-8", hostreport.HTML},
 }
 
-func (a *hostRoutes) report(h http.Header, r *http.Request) (_ int, _ any, err error) {
+func (a *API) hostReport(h http.Header, r *http.Request) (_ int, _ any, err error) {
 	given := map[string]string{}
 	for _, name := range []string{"since", "until", "on", "cve", "format"} {
 		if given[name], err = optionalText(r, name); err != nil {
@@ -33,7 +33,7 @@ func (a *hostRoutes) report(h http.Header, r *http.Request) (_ int, _ any, err e
 	if !known {
 		return 0, nil, model.Problemf(model.Malformed, "query parameter format: %.20q is none of json, csv and html", name)
 	}
-	report, err := a.estate.Report(r.Context(), hostreport.Query{Since: given["since"], Until: given["until"], On: given["on"], CVE: given["cve"]})
+	report, err := a.Hosts.Report(r.Context(), hostreport.Query{Since: given["since"], Until: given["until"], On: given["on"], CVE: given["cve"]})
 	if err != nil {
 		return 0, nil, err
 	}
@@ -45,12 +45,12 @@ func (a *hostRoutes) report(h http.Header, r *http.Request) (_ int, _ any, err e
 	return http.StatusOK, rest.Download{Kind: format.kind, Size: int64(file.Len()), Body: io.NopCloser(&file)}, nil
 }
 
-func (a *hostRoutes) retention(http.Header, *http.Request) (int, any, error) {
-	status, err := a.estate.Retention()
+func (a *API) getRetention(http.Header, *http.Request) (int, any, error) {
+	status, err := a.Hosts.Retention()
 	return http.StatusOK, status, err
 }
 
-func (a *hostRoutes) setRetention(h http.Header, r *http.Request) (int, any, error) {
+func (a *API) setRetention(h http.Header, r *http.Request) (int, any, error) {
 	var retention model.Retention
 	if err := rest.ReadStrict(r, &retention); err != nil {
 		return 0, nil, err
@@ -58,8 +58,8 @@ func (a *hostRoutes) setRetention(h http.Header, r *http.Request) (int, any, err
 	if retention == (model.Retention{}) {
 		return 0, nil, model.Problemf(model.Malformed, "the body sets nothing: give days, mib or both")
 	}
-	if err := a.estate.SetRetention(r.Context(), retention); err != nil {
+	if err := a.Hosts.SetRetention(r.Context(), retention); err != nil {
 		return 0, nil, err
 	}
-	return a.retention(h, r)
+	return a.getRetention(h, r)
 }

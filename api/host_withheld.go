@@ -1,36 +1,27 @@
 package api
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 )
 
-// withholder keeps the list of withheld versions.
-type withholder interface {
-	Withheld() ([]model.Withheld, error)
-	Withhold(ctx context.Context, q model.WithholdRequest, by string) (model.WithholdResult, error)
-	Allow(ctx context.Context, one model.PackageVersion) error
-	AllowRun(ctx context.Context, id string) error
-}
-
-func (a *hostRoutes) withheld(http.Header, *http.Request) (int, any, error) {
-	all, err := a.withholder.Withheld()
+func (a *API) listWithheld(http.Header, *http.Request) (int, any, error) {
+	all, err := a.Hosts.Withheld()
 	return http.StatusOK, showWithheld(all), err
 }
 
-func (a *hostRoutes) withhold(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) withhold(_ http.Header, r *http.Request) (int, any, error) {
 	var q model.WithholdRequest
 	if err := rest.ReadStrict(r, &q); err != nil {
 		return 0, nil, err
 	}
-	result, err := a.withholder.Withhold(r.Context(), q, rest.User(r))
+	result, err := a.Hosts.Withhold(r.Context(), q, rest.User(r))
 	return http.StatusOK, result, err
 }
 
-func (a *hostRoutes) allow(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) allowWithheld(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := optionalText(r, "package")
 	if err != nil {
 		return 0, nil, err
@@ -46,9 +37,9 @@ func (a *hostRoutes) allow(_ http.Header, r *http.Request) (int, any, error) {
 	case run != "" && name+version != "":
 		return 0, nil, model.Problemf(model.Malformed, "query parameter run: it excludes package and version: give only one of them")
 	case run != "":
-		return http.StatusOK, rest.Empty{}, a.withholder.AllowRun(r.Context(), run)
+		return http.StatusOK, rest.Empty{}, a.Hosts.AllowRun(r.Context(), run)
 	case name == "":
 		return 0, nil, model.Problemf(model.Malformed, "query parameter package: it is missing: name the package to allow")
 	}
-	return http.StatusOK, rest.Empty{}, a.withholder.Allow(r.Context(), model.PackageVersion{Package: name, Version: version})
+	return http.StatusOK, rest.Empty{}, a.Hosts.Allow(r.Context(), model.PackageVersion{Package: name, Version: version})
 }

@@ -2,86 +2,43 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/patch/hostreport"
 )
-
-// hosts lists, patches and reboots the members' hosts. Hosts are named by their members' names or IDs.
-type hosts interface {
-	Plan(ctx context.Context, order model.HostRun, options []byte) (model.HostPlan, error)
-	GiveUp(ctx context.Context, name, by string) error
-
-	Maintenance(name string) (model.Maintenance, error)
-	Enter(ctx context.Context, name string, q model.MaintenanceRequest, by string) error
-	Exit(ctx context.Context, name string) error
-	Withdraw(ctx context.Context, name, id string) error
-
-	SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) error
-	RemoveSchedule(ctx context.Context, by string) error
-}
-
-// estate has the operations on hosts that work with labels, and with several runs and schedules.
-type estate interface {
-	// ListOn returns the hosts that a selector matches. If quick is set, it waits for no host.
-	ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error)
-	Label(ctx context.Context, names []string, set model.Labels, remove []string) error
-	StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error)
-
-	Schedules() ([]model.PatchScheduleStatus, error)
-	NamedSchedule(name string) (model.PatchScheduleStatus, error)
-	RemoveNamedSchedule(ctx context.Context, name, by string) error
-
-	Report(ctx context.Context, q hostreport.Query) (model.HostReport, error)
-	Retention() (model.RetentionStatus, error)
-	SetRetention(ctx context.Context, r model.Retention) error
-}
-
-type hostRoutes struct {
-	hosts      hosts
-	estate     estate
-	withholder withholder
-	patching   patchStatus
-	updates    updateLister
-	guards     guards
-	self       string // this member's ID
-	page       runPage
-}
 
 func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
-	r, h := a.router, &a.hosts
-	r.Get(hosts, a.list(viewer, rest.ListKindOf[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
-	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
-	r.Get(hosts+"/status", a.read(viewer, h.status))
-	r.Get(hosts+"/updates", a.read(viewer, h.pendingUpdates).Asks("package").ThatIsCostly())
-	r.Get(hosts+"/report", a.read(viewer, h.report).Asks("since", "until", "on", "cve", "format").ThatIsCostly())
-	r.Get(hosts+"/retention", a.read(viewer, h.retention))
-	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())
-	r.Get(hosts+"/withheld", a.read(viewer, h.withheld))
-	r.Post(hosts+"/withheld", a.write(operator, a.gate.reread(h.withhold)).WithBody())
-	r.Delete(hosts+"/withheld", a.write(operator, a.gate.reread(a.guarded(h.allow))).Asks("package", "version", "run"))
-	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(a.guarded(h.label))).WithBody())
-	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(a.guarded(h.labelOwn))).WithBody())
-	r.Post(hosts+"/patch", a.write(operator, a.gate.named(h.patch)).
+	r := a.router
+	r.Get(hosts, a.list(viewer, rest.ListKindOf[model.Host]("hosts", "Name"), a.listHosts).Asks("on", "quick").ThatIsCostly()) // queries every host
+	r.Get(hosts+"/groups", a.read(viewer, a.listGroups).ThatIsCostly())
+	r.Get(hosts+"/status", a.read(viewer, a.hostStatus))
+	r.Get(hosts+"/updates", a.read(viewer, a.pendingUpdates).Asks("package").ThatIsCostly())
+	r.Get(hosts+"/report", a.read(viewer, a.hostReport).Asks("since", "until", "on", "cve", "format").ThatIsCostly())
+	r.Get(hosts+"/retention", a.read(viewer, a.getRetention))
+	r.Put(hosts+"/retention", a.write(admin, a.reread(a.setRetention)).WithBody())
+	r.Get(hosts+"/withheld", a.read(viewer, a.listWithheld))
+	r.Post(hosts+"/withheld", a.write(operator, a.reread(a.withhold)).WithBody())
+	r.Delete(hosts+"/withheld", a.write(operator, a.reread(a.guarded(a.allowWithheld))).Asks("package", "version", "run"))
+	r.Post(hosts+"/labels", a.write(operator, a.reread(a.guarded(a.labelHosts))).WithBody())
+	r.Post(access.OwnLabels, a.write(operator, a.reread(a.guarded(a.labelOwnHost))).WithBody())
+	r.Post(hosts+"/patch", a.write(operator, a.named(a.patchHosts)).
 		Asks("security", "only", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
-	r.Post(hosts+"/undo", a.write(operator, a.gate.reread(h.undo)).Asks("run", "no-reboot", "restart-others", "dry-run").WithOptions())
-	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
-	r.Get(hosts+"/schedule", a.read(viewer, h.schedule).Asks("name"))
-	r.Get(hosts+"/schedules", a.read(viewer, h.schedules))
-	r.Put(hosts+"/schedule", a.write(operator, a.gate.reread(a.guarded(h.setSchedule))).WithBody())
-	r.Delete(hosts+"/schedule", a.write(operator, a.gate.reread(a.guarded(h.removeSchedule))).Asks("name"))
-	r.Get(hosts+"/{name}/maintenance", a.read(viewer, h.maintenance))
-	r.Put(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.enter)).WithBody())
-	r.Delete(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.exit)).Asks("withdraw"))
-	r.Post(hosts+"/{name}/give-up", a.write(operator, h.giveUp))
+	r.Post(hosts+"/undo", a.write(operator, a.reread(a.undoPatch)).Asks("run", "no-reboot", "restart-others", "dry-run").WithOptions())
+	r.Post(hosts+"/reboot", a.write(operator, a.reread(a.rebootHosts)).Asks("host", "if-needed", "dry-run").WithOptions())
+	r.Get(hosts+"/schedule", a.read(viewer, a.getSchedule).Asks("name"))
+	r.Get(hosts+"/schedules", a.read(viewer, a.listSchedules))
+	r.Put(hosts+"/schedule", a.write(operator, a.reread(a.guarded(a.setSchedule))).WithBody())
+	r.Delete(hosts+"/schedule", a.write(operator, a.reread(a.guarded(a.removeSchedule))).Asks("name"))
+	r.Get(hosts+"/{name}/maintenance", a.read(viewer, a.getMaintenance))
+	r.Put(hosts+"/{name}/maintenance", a.write(operator, a.reread(a.enterMaintenance)).WithBody())
+	r.Delete(hosts+"/{name}/maintenance", a.write(operator, a.reread(a.exitMaintenance)).Asks("withdraw"))
+	r.Post(hosts+"/{name}/give-up", a.write(operator, a.giveUpHost))
 }
 
-func (a *hostRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) listHosts(_ http.Header, r *http.Request) (int, any, error) {
 	selector, err := optionalText(r, "on")
 	if err != nil {
 		return 0, nil, err
@@ -90,7 +47,7 @@ func (a *hostRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	all, err := a.estate.ListOn(r.Context(), selector, quick)
+	all, err := a.Hosts.ListOn(r.Context(), selector, quick)
 	return http.StatusOK, all, err
 }
 
@@ -103,41 +60,41 @@ func optionalText(r *http.Request, name string) (string, error) {
 	return text, err
 }
 
-func (a *hostRoutes) label(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) labelHosts(_ http.Header, r *http.Request) (int, any, error) {
 	var change model.LabelChange
 	if err := rest.ReadStrict(r, &change); err != nil {
 		return 0, nil, err
 	}
-	return http.StatusOK, rest.Empty{}, a.estate.Label(r.Context(), change.Hosts, change.Set, change.Remove)
+	return http.StatusOK, rest.Empty{}, a.Hosts.Label(r.Context(), change.Hosts, change.Set, change.Remove)
 }
 
-func (a *hostRoutes) labelOwn(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) labelOwnHost(_ http.Header, r *http.Request) (int, any, error) {
 	var set model.Labels
 	if err := rest.ReadStrict(r, &set); err != nil {
 		return 0, nil, err
 	}
-	return http.StatusOK, rest.Empty{}, a.estate.Label(r.Context(), []string{a.self}, set, nil)
+	return http.StatusOK, rest.Empty{}, a.Hosts.Label(r.Context(), []string{a.Self.ID}, set, nil)
 }
 
-func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) patchHosts(_ http.Header, r *http.Request) (int, any, error) {
 	security, err := rest.QuerySwitch(r, "security")
 	offline, offlineErr := rest.QuerySwitch(r, "offline")
 	if err = cmp.Or(err, offlineErr); err != nil {
 		return 0, nil, err
 	}
-	return a.install(r, model.HostRun{Patch: true, Security: security, Offline: offline, Packages: rest.QueryValues(r, "only")})
+	return a.startInstall(r, model.HostRun{Patch: true, Security: security, Offline: offline, Packages: rest.QueryValues(r, "only")})
 }
 
-func (a *hostRoutes) undo(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) undoPatch(_ http.Header, r *http.Request) (int, any, error) {
 	run, err := optionalText(r, "run")
 	if err != nil {
 		return 0, nil, err
 	}
-	return a.install(r, model.HostRun{Patch: true, Undo: true, UndoOf: run})
+	return a.startInstall(r, model.HostRun{Patch: true, Undo: true, UndoOf: run})
 }
 
-// install adds the switches that a patch shares with an undo.
-func (a *hostRoutes) install(r *http.Request, order model.HostRun) (int, any, error) {
+// startInstall adds the switches that a patch shares with an undo.
+func (a *API) startInstall(r *http.Request, order model.HostRun) (int, any, error) {
 	noReboot, err := rest.QuerySwitch(r, "no-reboot")
 	others, othersErr := rest.QuerySwitch(r, "restart-others")
 	if err = cmp.Or(err, othersErr); err != nil {
@@ -148,10 +105,10 @@ func (a *hostRoutes) install(r *http.Request, order model.HostRun) (int, any, er
 	if noReboot {
 		order.Reboot = model.RebootNever
 	}
-	return a.start(r, order)
+	return a.startHostRun(r, order)
 }
 
-func (a *hostRoutes) reboot(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) rebootHosts(_ http.Header, r *http.Request) (int, any, error) {
 	ifNeeded, err := rest.QuerySwitch(r, "if-needed")
 	if err != nil {
 		return 0, nil, err
@@ -160,10 +117,10 @@ func (a *hostRoutes) reboot(_ http.Header, r *http.Request) (int, any, error) {
 	if ifNeeded {
 		order.Reboot = model.RebootIfNeeded
 	}
-	return a.start(r, order)
+	return a.startHostRun(r, order)
 }
 
-func (a *hostRoutes) start(r *http.Request, order model.HostRun) (int, any, error) {
+func (a *API) startHostRun(r *http.Request, order model.HostRun) (int, any, error) {
 	dryRun, err := rest.QuerySwitch(r, "dry-run")
 	if err != nil {
 		return 0, nil, err
@@ -173,81 +130,81 @@ func (a *hostRoutes) start(r *http.Request, order model.HostRun) (int, any, erro
 		return 0, nil, err
 	}
 	if dryRun {
-		plan, err := a.hosts.Plan(r.Context(), order, options)
+		plan, err := a.Hosts.Plan(r.Context(), order, options)
 		return http.StatusOK, plan, err
 	}
-	id, err := a.estate.StartRun(r.Context(), order, options, rest.User(r))
+	id, err := a.Hosts.StartRun(r.Context(), order, options, rest.User(r))
 	if err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page(id)
+	p, err := a.pageOf(id)
 	return http.StatusAccepted, p, err
 }
 
-func (a *hostRoutes) giveUp(_ http.Header, r *http.Request) (int, any, error) {
-	return http.StatusOK, rest.Empty{}, a.hosts.GiveUp(r.Context(), r.PathValue("name"), rest.User(r))
+func (a *API) giveUpHost(_ http.Header, r *http.Request) (int, any, error) {
+	return http.StatusOK, rest.Empty{}, a.Hosts.GiveUp(r.Context(), r.PathValue("name"), rest.User(r))
 }
 
-func (a *hostRoutes) maintenance(_ http.Header, r *http.Request) (int, any, error) {
-	m, err := a.hosts.Maintenance(r.PathValue("name"))
+func (a *API) getMaintenance(_ http.Header, r *http.Request) (int, any, error) {
+	m, err := a.Hosts.Maintenance(r.PathValue("name"))
 	return http.StatusOK, m, err
 }
 
-func (a *hostRoutes) enter(h http.Header, r *http.Request) (int, any, error) {
+func (a *API) enterMaintenance(h http.Header, r *http.Request) (int, any, error) {
 	var q model.MaintenanceRequest
 	if err := rest.ReadStrict(r, &q); err != nil {
 		return 0, nil, err
 	}
-	if err := a.hosts.Enter(r.Context(), r.PathValue("name"), q, rest.User(r)); err != nil {
+	if err := a.Hosts.Enter(r.Context(), r.PathValue("name"), q, rest.User(r)); err != nil {
 		return 0, nil, err
 	}
-	return a.maintenance(h, r)
+	return a.getMaintenance(h, r)
 }
 
-func (a *hostRoutes) exit(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) exitMaintenance(_ http.Header, r *http.Request) (int, any, error) {
 	if ids := rest.QueryValues(r, "withdraw"); len(ids) > 0 { // an empty ID must not withdraw whichever maintenance is current
-		return http.StatusOK, rest.Empty{}, a.hosts.Withdraw(r.Context(), r.PathValue("name"), ids[0])
+		return http.StatusOK, rest.Empty{}, a.Hosts.Withdraw(r.Context(), r.PathValue("name"), ids[0])
 	}
-	return http.StatusOK, rest.Empty{}, a.hosts.Exit(r.Context(), r.PathValue("name"))
+	return http.StatusOK, rest.Empty{}, a.Hosts.Exit(r.Context(), r.PathValue("name"))
 }
 
-func (a *hostRoutes) schedules(http.Header, *http.Request) (int, any, error) {
-	all, err := a.estate.Schedules()
+func (a *API) listSchedules(http.Header, *http.Request) (int, any, error) {
+	all, err := a.Hosts.Schedules()
 	return http.StatusOK, showSchedules(all), err
 }
 
-func (a *hostRoutes) schedule(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) getSchedule(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := optionalText(r, "name")
 	if err != nil {
 		return 0, nil, err
 	}
-	status, err := a.estate.NamedSchedule(name)
+	status, err := a.Hosts.NamedSchedule(name)
 	return http.StatusOK, status, err
 }
 
-func (a *hostRoutes) setSchedule(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) setSchedule(_ http.Header, r *http.Request) (int, any, error) {
 	var schedule model.PatchSchedule
 	if err := rest.ReadStrict(r, &schedule); err != nil {
 		return 0, nil, err
 	}
-	if err := a.hosts.SetSchedule(r.Context(), schedule, rest.User(r)); err != nil {
+	if err := a.Hosts.SetSchedule(r.Context(), schedule, rest.User(r)); err != nil {
 		return 0, nil, err
 	}
-	status, err := a.estate.NamedSchedule(schedule.Name)
+	status, err := a.Hosts.NamedSchedule(schedule.Name)
 	if err != nil {
 		return 0, nil, err
 	}
-	status.ReliesOn, err = a.guards.ScheduleReliance(r.Context(), schedule)
+	status.ReliesOn, err = a.Hosts.ScheduleReliance(r.Context(), schedule)
 	return http.StatusOK, status, err
 }
 
-func (a *hostRoutes) removeSchedule(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) removeSchedule(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := optionalText(r, "name")
 	if err != nil {
 		return 0, nil, err
 	}
 	if name != "" {
-		return http.StatusOK, rest.Empty{}, a.estate.RemoveNamedSchedule(r.Context(), name, rest.User(r))
+		return http.StatusOK, rest.Empty{}, a.Hosts.RemoveNamedSchedule(r.Context(), name, rest.User(r))
 	}
-	return http.StatusOK, rest.Empty{}, a.hosts.RemoveSchedule(r.Context(), rest.User(r))
+	return http.StatusOK, rest.Empty{}, a.Hosts.RemoveSchedule(r.Context(), rest.User(r))
 }

@@ -136,6 +136,8 @@ func (h *fakeHosts) RemoveNamedSchedule(_ context.Context, name, by string) erro
 	return h.ask("remove the schedule %s by %s", name, by)
 }
 
+func (*fakeHosts) CollectReports(context.Context) {}
+
 func (h *fakeHosts) Patching(time.Time) (model.Patching, error) {
 	call := model.OperatorCall{Key: "source", Cause: "a key has expired", Command: "theseus", Run: "u", On: "n1", Text: "all of it"}
 	return model.Patching{Behind: []string{"n1"}, SecuritySince: sampleTime, NextAt: sampleTime, Calls: []model.OperatorCall{call}}, h.err

@@ -12,33 +12,15 @@ import (
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/backup"
 )
 
-// serviceCalls lists the issues about the services' data that wait for a person.
-type serviceCalls interface {
-	ServiceCalls() ([]string, error)
-}
-
-// memberRoutes serves this member's info and login tokens.
-type memberRoutes struct {
-	self      model.Member
-	contained bool
-	store     *store.Store
-	leader    func() (id string, ok bool)
-	removed   func() bool
-	issues    func() ([]string, error)
-	calls     serviceCalls
-	issue     func(r *http.Request, user string, lifetime time.Duration, role access.Role) (token string, err error)
-}
-
-// features returns the feature flags that clients test for. A container's first process cannot
+// featureFlags returns the feature flags that clients test for. A container's first process cannot
 // upgrade itself, and only a cluster of one has the inline upgrade.
-func (a *memberRoutes) features(members int) []string {
+func (a *API) featureFlags(members int) []string {
 	switch {
-	case a.contained:
+	case a.Contained:
 		return []string{}
 	case members == 1:
 		return []string{"inline-upgrade", "two-phase-rolling-upgrades"}
@@ -52,40 +34,40 @@ type described struct {
 	NeedsOperator []string `json:"needs_operator,omitempty"` // a part of Errors
 }
 
-func (a *memberRoutes) info(http.Header, *http.Request) (int, any, error) {
+func (a *API) getInfo(http.Header, *http.Request) (int, any, error) {
 	info, err := a.ownInfo()
 	if err != nil || info.ClusterVersion == "" { // a member that has just joined has no records yet
 		return http.StatusOK, described{Info: info}, err
 	}
-	calls, err := a.calls.ServiceCalls()
+	calls, err := a.Status.ServiceCalls()
 	return http.StatusOK, described{Info: info, NeedsOperator: calls}, err
 }
 
 // ownInfo describes this member with Digital Rebar's field names.
-func (a *memberRoutes) ownInfo() (model.Info, error) {
-	leader, led := a.leader()
-	platform, arch, _ := strings.Cut(a.self.Platform, "/")
-	host, port := hostPort(a.self.API)
+func (a *API) ownInfo() (model.Info, error) {
+	leader, led := a.Cluster.Leader()
+	platform, arch, _ := strings.Cut(a.Self.Platform, "/")
+	host, port := hostPort(a.Self.API)
 	i := model.Info{
-		OS: platform, Arch: arch, Version: a.self.Version, Image: a.self.Image,
-		ID: a.self.ID, LocalID: a.self.ID, ServerHostname: a.self.Name, Address: host, APIPort: port,
-		HaIsActive: led && leader == a.self.ID, HaActiveID: leader, HaStatus: haStatus(leader, a.self.ID),
-		Features: a.features(0), Errors: []string{},
+		OS: platform, Arch: arch, Version: a.Self.Version, Image: a.Self.Image,
+		ID: a.Self.ID, LocalID: a.Self.ID, ServerHostname: a.Self.Name, Address: host, APIPort: port,
+		HaIsActive: led && leader == a.Self.ID, HaActiveID: leader, HaStatus: haStatus(leader, a.Self.ID),
+		Features: a.featureFlags(0), Errors: []string{},
 	}
-	if a.removed() {
+	if a.Cluster.Removed() {
 		i.Errors = append(i.Errors, model.MemberRemoved)
 	}
-	if fault := a.store.Fault(); fault != nil {
+	if fault := a.Store.Fault(); fault != nil {
 		i.Errors = append(i.Errors, fault.Error())
 	}
-	err := a.store.View(func(v *fsm.View) error {
+	err := a.Store.View(func(v *fsm.View) error {
 		c, err := v.Cluster()
 		if err != nil {
 			return err
 		}
 		members, err := v.Members()
 		i.HaID, i.ClusterVersion, i.HaEnabled = c.ID, c.Version, len(members) > 1
-		i.Features = a.features(len(members))
+		i.Features = a.featureFlags(len(members))
 		if err != nil {
 			return err
 		}
@@ -100,7 +82,7 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 	if err != nil {
 		return i, err
 	}
-	issues, err := a.issues()
+	issues, err := a.Status.Issues()
 	i.Errors = append(i.Errors, issues...)
 	return i, err
 }
@@ -142,7 +124,7 @@ type tokenAnswer struct {
 }
 
 // newToken issues a token to the logged-in user, or to the user that an admin names.
-func (a *memberRoutes) newToken(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) newToken(_ http.Header, r *http.Request) (int, any, error) {
 	seconds, err := rest.QueryNumber(r, "ttl", int(tokenLife/time.Second), 1, int(tokenLongest/time.Second))
 	if err != nil {
 		return 0, nil, err
@@ -151,7 +133,7 @@ func (a *memberRoutes) newToken(_ http.Header, r *http.Request) (int, any, error
 	if err != nil {
 		return 0, nil, err
 	}
-	secret, err := a.issue(r, r.PathValue("name"), time.Duration(seconds)*time.Second, access.Role(role))
+	secret, err := a.access.IssueFor(r, r.PathValue("name"), time.Duration(seconds)*time.Second, access.Role(role))
 	if err != nil {
 		return 0, nil, err
 	}

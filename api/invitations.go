@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"net/http"
 	"time"
 
@@ -12,24 +11,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
-
-// Inviter manages join tokens and enrols joiners.
-type Inviter interface {
-	// NewJoinToken creates a token that allows uses joins within ttl. Zero selects the default.
-	NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error)
-	// RevokeJoinToken revokes a token by name.
-	RevokeJoinToken(ctx context.Context, name string) error
-	// Enrol issues a certificate to a joiner with a valid token.
-	Enrol(ctx context.Context, r pki.JoinRequest) (pki.JoinAnswer, error)
-}
-
-// inviteRoutes serves join tokens and enrolment.
-type inviteRoutes struct {
-	records records
-	cluster Inviter
-	acting  func(r *http.Request, by string) *http.Request // sets r's actor for the audit trail
-	refused func(r *http.Request, kind, by string, why error)
-}
 
 // tokenRequest asks for a join token.
 type tokenRequest struct {
@@ -43,7 +24,7 @@ type newJoinToken struct {
 	Expires string
 }
 
-func (a *inviteRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) createJoinToken(_ http.Header, r *http.Request) (int, any, error) {
 	var ask tokenRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
@@ -55,7 +36,7 @@ func (a *inviteRoutes) create(_ http.Header, r *http.Request) (int, any, error) 
 			return 0, nil, model.Problemf(model.Malformed, "ttl %q: expected a duration such as 1h or 30m", ask.TTL)
 		}
 	}
-	token, expires, err := a.cluster.NewJoinToken(r.Context(), lifetime, ask.Uses)
+	token, expires, err := a.Cluster.NewJoinToken(r.Context(), lifetime, ask.Uses)
 	return http.StatusCreated, newJoinToken{Token: token, Expires: expires.UTC().Format(time.RFC3339)}, err
 }
 
@@ -68,9 +49,9 @@ type shownToken struct {
 	Used    int
 }
 
-func (a *inviteRoutes) list(http.Header, *http.Request) (int, any, error) {
+func (a *API) listJoinTokens(http.Header, *http.Request) (int, any, error) {
 	shown := []shownToken{}
-	err := a.records.View(func(v *fsm.View) error {
+	err := a.Store.View(func(v *fsm.View) error {
 		all, err := v.JoinTokens()
 		now := time.Now().UTC().Format(time.RFC3339)
 		for _, t := range all {
@@ -83,19 +64,19 @@ func (a *inviteRoutes) list(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, shown, err
 }
 
-func (a *inviteRoutes) revoke(_ http.Header, r *http.Request) (int, any, error) {
-	return http.StatusOK, rest.Empty{}, a.cluster.RevokeJoinToken(r.Context(), r.PathValue("name"))
+func (a *API) revokeJoinToken(_ http.Header, r *http.Request) (int, any, error) {
+	return http.StatusOK, rest.Empty{}, a.Cluster.RevokeJoinToken(r.Context(), r.PathValue("name"))
 }
 
 // enroll admits a joiner. The join token in the body authenticates it.
-func (a *inviteRoutes) enroll(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) enroll(_ http.Header, r *http.Request) (int, any, error) {
 	var ask pki.JoinRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
-	answer, err := a.cluster.Enrol(a.acting(r, "a join token").Context(), ask)
+	answer, err := a.Cluster.Enrol(a.access.Acting(r, "a join token").Context(), ask)
 	if err != nil && model.KindOf(err) != model.Unavailable {
-		a.refused(r, access.RefusedJoin, "of "+access.Quoted(ask.Name), err)
+		a.access.Refused(r, access.RefusedJoin, "of "+access.Quoted(ask.Name), err)
 	}
 	return http.StatusOK, answer, err
 }

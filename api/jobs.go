@@ -10,31 +10,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Jobs is the API's interface to the cluster's jobs.
-type Jobs interface {
-	Jobs() ([]model.Job, error)
-	Job(id string) (model.Job, error)
-	ActionRunner
-	Cancel(ctx context.Context, id, by string) (model.Job, error)
-	Pause(ctx context.Context, id, by string) (model.Job, error)
-	Resume(ctx context.Context, id, by string) (model.Job, error)
-	// Pace limits a job to rate items per second; 0 removes the limit.
-	Pace(ctx context.Context, id, by string, rate int64) (model.Job, error)
-}
-
-// jobRoutes lists and controls jobs.
-type jobRoutes struct {
-	jobs    Jobs
-	changed func() <-chan struct{} // closed when the records change
-}
-
 // jobRequest names the action to run.
 type jobRequest struct {
 	Action string `json:"action"`
 }
 
-func (a *jobRoutes) list(http.Header, *http.Request) (int, any, error) {
-	all, err := a.jobs.Jobs()
+func (a *API) listJobs(http.Header, *http.Request) (int, any, error) {
+	all, err := a.Jobs.Jobs()
 	if err != nil {
 		return 0, nil, err
 	}
@@ -44,21 +26,21 @@ func (a *jobRoutes) list(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, all, nil
 }
 
-func (a *jobRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
-	j, err := a.jobs.Job(r.PathValue("id"))
+func (a *API) getJob(_ http.Header, r *http.Request) (int, any, error) {
+	j, err := a.Jobs.Job(r.PathValue("id"))
 	return http.StatusOK, j, err
 }
 
-// create triggers an action. It returns 201 for a new job, and 202 for an existing one.
-func (a *jobRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
-	j, made, err := a.trigger(r)
+// createJob triggers an action. It returns 201 for a new job, and 202 for an existing one.
+func (a *API) createJob(_ http.Header, r *http.Request) (int, any, error) {
+	j, made, err := a.triggerJob(r)
 	if made {
 		return http.StatusCreated, j, err
 	}
 	return http.StatusAccepted, j, err
 }
 
-func (a *jobRoutes) trigger(r *http.Request) (model.Job, bool, error) {
+func (a *API) triggerJob(r *http.Request) (model.Job, bool, error) {
 	var q jobRequest
 	if err := rest.ReadStrict(r, &q); err != nil {
 		return model.Job{}, false, err
@@ -67,22 +49,22 @@ func (a *jobRoutes) trigger(r *http.Request) (model.Job, bool, error) {
 		return model.Job{}, false, model.Problemf(model.Malformed, `"action" is missing: send {"action": "NAME"}`)
 	}
 	by := rest.User(r)
-	return a.jobs.Trigger(r.Context(), q.Action, by, "asked for by "+by)
+	return a.Jobs.Trigger(r.Context(), q.Action, by, "asked for by "+by)
 }
 
-func (a *jobRoutes) cancel(_ http.Header, r *http.Request) (int, any, error) {
-	j, err := a.jobs.Cancel(r.Context(), r.PathValue("id"), rest.User(r))
+func (a *API) cancelJob(_ http.Header, r *http.Request) (int, any, error) {
+	j, err := a.Jobs.Cancel(r.Context(), r.PathValue("id"), rest.User(r))
 	return http.StatusOK, j, err
 }
 
-// pause pauses a migration job after its current step.
-func (a *jobRoutes) pause(_ http.Header, r *http.Request) (int, any, error) {
-	j, err := a.jobs.Pause(r.Context(), r.PathValue("id"), rest.User(r))
+// pauseJob pauses a migration job after its current step.
+func (a *API) pauseJob(_ http.Header, r *http.Request) (int, any, error) {
+	j, err := a.Jobs.Pause(r.Context(), r.PathValue("id"), rest.User(r))
 	return http.StatusOK, j, err
 }
 
-func (a *jobRoutes) resume(_ http.Header, r *http.Request) (int, any, error) {
-	j, err := a.jobs.Resume(r.Context(), r.PathValue("id"), rest.User(r))
+func (a *API) resumeJob(_ http.Header, r *http.Request) (int, any, error) {
+	j, err := a.Jobs.Resume(r.Context(), r.PathValue("id"), rest.User(r))
 	return http.StatusOK, j, err
 }
 
@@ -91,7 +73,7 @@ type paceRequest struct {
 	Rate *int64 `json:"rate"`
 }
 
-func (a *jobRoutes) pace(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) paceJob(_ http.Header, r *http.Request) (int, any, error) {
 	var q paceRequest
 	if err := rest.ReadStrict(r, &q); err != nil {
 		return 0, nil, err
@@ -99,24 +81,24 @@ func (a *jobRoutes) pace(_ http.Header, r *http.Request) (int, any, error) {
 	if q.Rate == nil || *q.Rate < 0 {
 		return 0, nil, model.Problemf(model.Malformed, `rate: expected the maximum number of items per second, as in {"rate": 500}; 0 is no limit`)
 	}
-	j, err := a.jobs.Pace(r.Context(), r.PathValue("id"), rest.User(r), *q.Rate)
+	j, err := a.Jobs.Pace(r.Context(), r.PathValue("id"), rest.User(r), *q.Rate)
 	return http.StatusOK, j, err
 }
 
-// log returns a job's log as text. With follow=true it streams new lines until the job ends or
+// jobLog returns a job's log as text. With follow=true it streams new lines until the job ends or
 // waits for an operator.
-func (a *jobRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) jobLog(_ http.Header, r *http.Request) (int, any, error) {
 	follow, err := rest.QuerySwitch(r, "follow")
 	if err != nil {
 		return 0, nil, err
 	}
 	id := r.PathValue("id")
-	j, err := a.jobs.Job(id)
+	j, err := a.Jobs.Job(id)
 	if err != nil {
 		return 0, nil, err
 	}
 	if follow {
-		return http.StatusOK, rest.Stream{Kind: rest.TextKind, Next: a.lines(id)}, nil
+		return http.StatusOK, rest.Stream{Kind: rest.TextKind, Next: a.jobLines(id)}, nil
 	}
 	var text bytes.Buffer
 	for _, line := range j.Log {
@@ -125,13 +107,13 @@ func (a *jobRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Page{Kind: rest.TextKind, Data: text.Bytes()}, nil
 }
 
-// lines returns a function that yields a job's new log lines.
-func (a *jobRoutes) lines(id string) func(context.Context) ([]byte, bool, error) {
+// jobLines returns a function that yields a job's new log lines.
+func (a *API) jobLines(id string) func(context.Context) ([]byte, bool, error) {
 	last := ""
 	return func(ctx context.Context) ([]byte, bool, error) {
 		for {
-			changed := a.changed()
-			j, err := a.jobs.Job(id)
+			changed := a.Store.Changed()
+			j, err := a.Jobs.Job(id)
 			if err != nil {
 				return nil, false, err
 			}

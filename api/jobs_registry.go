@@ -32,14 +32,14 @@ func registry(j model.Job) registryJob {
 		LastUpdated: updated, Action: j.Action, RetriesLeft: max(0, registryRetries-j.Failures), RetriesTotal: registryRetries}
 }
 
-// createForRegistry is Docker Trusted Registry's POST /api/v0/jobs.
-func (a *jobRoutes) createForRegistry(_ http.Header, r *http.Request) (int, any, error) {
-	j, _, err := a.trigger(r)
+// createRegistryJob is Docker Trusted Registry's POST /api/v0/jobs.
+func (a *API) createRegistryJob(_ http.Header, r *http.Request) (int, any, error) {
+	j, _, err := a.triggerJob(r)
 	return http.StatusAccepted, registry(j), err
 }
 
-func (a *jobRoutes) listForRegistry(http.Header, *http.Request) (int, any, error) {
-	all, err := a.jobs.Jobs()
+func (a *API) listRegistryJobs(http.Header, *http.Request) (int, any, error) {
+	all, err := a.Jobs.Jobs()
 	jobs := []registryJob{}
 	for _, j := range all {
 		jobs = append(jobs, registry(j))

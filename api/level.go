@@ -8,7 +8,7 @@ import (
 )
 
 // requireCommand refuses a feature whose command the cluster's protocol level does not allow yet.
-func requireCommand(from records, op fsm.Op, feature string) error {
+func requireCommand(from fsm.Viewer, op fsm.Op, feature string) error {
 	return from.View(func(v *fsm.View) error {
 		c, err := v.Cluster()
 		if err != nil {

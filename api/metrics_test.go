@@ -80,7 +80,7 @@ func TestMetrics_DowntimeEndsBeforeServing(t *testing.T) {
 	d, asked := m.deps(), false
 	d.Status = figures{d.Status, func() {
 		select {
-		case <-m.gate.started:
+		case <-m.started:
 			t.Error("the gate opened before the metrics")
 		default:
 			asked = true

@@ -1,33 +1,17 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"regexp"
 	"slices"
 	"sync"
 
-	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/notify"
 )
-
-// Notifier lists and tests the receivers of notifications.
-type Notifier interface {
-	Receivers() ([]model.ReceiverStatus, error)
-	// Test sends a receiver a test message from every member that could become leader.
-	Test(ctx context.Context, name string) ([]model.NotifyTest, error)
-}
-
-// notificationRoutes manages receivers. A secret is never returned once it is stored.
-type notificationRoutes struct {
-	notifier Notifier
-	records  records
-	access   *access.Control
-}
 
 var receiverName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}$`) })
 
@@ -46,38 +30,38 @@ type receiverResponse struct {
 	Secret string   `json:"secret,omitempty"`
 }
 
-func (a *notificationRoutes) list(http.Header, *http.Request) (int, any, error) {
-	all, err := a.notifier.Receivers()
+func (a *API) listReceivers(http.Header, *http.Request) (int, any, error) {
+	all, err := a.Notifier.Receivers()
 	return http.StatusOK, all, err
 }
 
-// troubles lists the open troubles.
-func (a *notificationRoutes) troubles(http.Header, *http.Request) (int, any, error) {
-	record, err := fsm.Read(a.records, (*fsm.View).Troubles)
+// listTroubles lists the open troubles.
+func (a *API) listTroubles(http.Header, *http.Request) (int, any, error) {
+	record, err := fsm.Read(a.Store, (*fsm.View).Troubles)
 	return http.StatusOK, append([]model.Trouble{}, record.Open...), err
 }
 
-// put sets a receiver. A webhook without a secret keeps its old one, or gets a new one.
-func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
+// putReceiver sets a receiver. A webhook without a secret keeps its old one, or gets a new one.
+func (a *API) putReceiver(_ http.Header, r *http.Request) (int, any, error) {
 	var ask receiverRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
 	is := model.Receiver{Name: r.PathValue("name"), URL: ask.URL, Secret: ask.Secret, Events: ask.Events}
-	old, err := a.secretOf(is.Name)
+	old, err := a.receiverSecret(is.Name)
 	if err != nil {
 		return 0, nil, err
 	}
-	is, made, err := a.complete(is, old)
+	is, made, err := a.completeReceiver(is, old)
 	if err != nil {
 		return 0, nil, err
 	}
-	err = a.write(r, is, old)
+	err = a.writeReceiver(r, is, old)
 	return http.StatusOK, receiverResponse{Name: is.Name, Place: notify.ReceiverPlace(is), Events: append([]string{}, is.Events...), Secret: made}, err
 }
 
-// complete checks a receiver, and gives a webhook without a secret the old one. If there is none, it makes one.
-func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Receiver, made string, _ error) {
+// completeReceiver checks a receiver, and gives a webhook without a secret the old one. If there is none, it makes one.
+func (a *API) completeReceiver(is model.Receiver, old string) (_ model.Receiver, made string, _ error) {
 	if !receiverName().MatchString(is.Name) {
 		return is, "", model.Problemf(model.Refused, "name %q: expected letters, digits, - _ and ., 64 characters at most", is.Name).
 			About("notifications", is.Name)
@@ -89,7 +73,7 @@ func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Re
 		}
 	}
 	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {
-		if err := requireCommand(a.records, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
+		if err := requireCommand(a.Store, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
 			return is, "", err
 		}
 	}
@@ -105,8 +89,8 @@ func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Re
 	return is, made, nil
 }
 
-// write stores a receiver, unless its stored secret is no longer old.
-func (a *notificationRoutes) write(r *http.Request, is model.Receiver, old string) error {
+// writeReceiver stores a receiver, unless its stored secret is no longer old.
+func (a *API) writeReceiver(r *http.Request, is model.Receiver, old string) error {
 	err := a.access.Opened(fsm.OpReceiverPut)
 	if err == nil {
 		err = a.access.Write(r, fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: is, Was: fsm.KeyDigest(old)})
@@ -120,9 +104,9 @@ func (a *notificationRoutes) write(r *http.Request, is model.Receiver, old strin
 	return err
 }
 
-// secretOf returns a receiver's secret, or "".
-func (a *notificationRoutes) secretOf(name string) (secret string, err error) {
-	err = a.records.View(func(v *fsm.View) error {
+// receiverSecret returns a receiver's secret, or "".
+func (a *API) receiverSecret(name string) (secret string, err error) {
+	err = a.Store.View(func(v *fsm.View) error {
 		box, err := fsm.Past{View: v}.Outbox()
 		if r := box.Receiver(name); r != nil {
 			secret = r.Secret
@@ -132,7 +116,7 @@ func (a *notificationRoutes) secretOf(name string) (secret string, err error) {
 	return secret, err
 }
 
-func (a *notificationRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) deleteReceiver(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
 	err := a.access.Opened(fsm.OpReceiverDelete)
 	if err == nil {
@@ -144,8 +128,8 @@ func (a *notificationRoutes) delete(_ http.Header, r *http.Request) (int, any, e
 	return http.StatusOK, rest.Empty{}, err
 }
 
-func (a *notificationRoutes) test(_ http.Header, r *http.Request) (int, any, error) {
-	all, err := a.notifier.Test(r.Context(), r.PathValue("name"))
+func (a *API) testReceiver(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := a.Notifier.Test(r.Context(), r.PathValue("name"))
 	return http.StatusOK, all, err
 }
 

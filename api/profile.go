@@ -14,44 +14,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// The code in profile*.go implements the routes for Digital Rebar's profiles and their params. The caller
-// supplies the tracking profile.
-
-// Records reads this member's copy of the replicated records.
-type Records interface {
-	View(read func(*fsm.View) error) error
-}
-
-// ProfileConfig holds the routes' dependencies.
-type ProfileConfig struct {
-	Records Records
-	// Write commits a command in the name of r's caller.
-	Write func(r *http.Request, op fsm.Op, body any) error
-	// Opened returns an error if a command cannot be proposed yet.
-	Opened func(op fsm.Op) error
-
-	// The tracking profile is rendered from the upgrade, not stored.
-	Tracking     func() (model.Profile, error)
-	TrackingPage func() (rest.Page, error)
-}
-
-// ProfileRoutes serves profiles and their params.
-type ProfileRoutes struct {
-	ProfileConfig
-	sizeLimiter *sizeLimiter
-}
-
-// NewProfileRoutes returns the routes.
-func NewProfileRoutes(c ProfileConfig) ProfileRoutes {
-	return ProfileRoutes{ProfileConfig: c, sizeLimiter: newSizeLimiter(c.Records)}
-}
-
-// Profile returns a stored profile, or the tracking profile, by name.
-func (a *ProfileRoutes) Profile(name string) (p model.Profile, err error) {
+// profile returns a stored profile, or the tracking profile, by name.
+func (a *API) profile(name string) (p model.Profile, err error) {
 	if name == model.TrackingProfile {
-		return a.Tracking()
+		return a.Status.Profile()
 	}
-	p, err = fsm.Find(a.Records, (*fsm.View).Profile, name)
+	p, err = fsm.Find(a.Store, (*fsm.View).Profile, name)
 	p.Fill()
 	return p, profileError(name, err)
 }
@@ -75,13 +43,17 @@ func writable(name string) error {
 	return nil
 }
 
-func (a *ProfileRoutes) Get(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) getProfile(_ http.Header, r *http.Request) (int, any, error) {
+	run, err := namedRun(r)
+	if err != nil {
+		return 0, nil, err
+	}
 	name := rest.Name(r)
 	if name == model.TrackingProfile {
-		p, err := a.TrackingPage()
+		p, err := a.pageOf(run)
 		return http.StatusOK, p, err
 	}
-	p, err := a.Profile(name)
+	p, err := a.profile(name)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -112,7 +84,7 @@ func readProfile(r *http.Request) (p model.Profile, err error) {
 	return p, nil
 }
 
-func (a *ProfileRoutes) Create(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) createProfile(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := readProfile(r)
 	if err != nil {
 		return 0, nil, err
@@ -123,11 +95,11 @@ func (a *ProfileRoutes) Create(_ http.Header, r *http.Request) (int, any, error)
 	if !profileName().MatchString(p.Name) {
 		return 0, nil, model.Problemf(model.Refused, "Name %q: it must begin with a letter, followed by letters, digits, - _ . or spaces, and have at least two characters", p.Name).About("profiles", p.Name)
 	}
-	err = a.replace(p, func() error { return a.Write(r, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: p}) })
+	err = a.replaceProfile(p, func() error { return a.access.Write(r, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: p}) })
 	return http.StatusCreated, p, profileError(p.Name, err)
 }
 
-func (a *ProfileRoutes) Put(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) putProfile(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return 0, nil, err
@@ -142,27 +114,27 @@ func (a *ProfileRoutes) Put(_ http.Header, r *http.Request) (int, any, error) {
 	if p.Name != name {
 		return 0, nil, model.Problemf(model.Refused, "Name %q: a profile cannot be renamed", p.Name).About("profiles", name)
 	}
-	err = a.replace(p, func() error { return a.Write(r, fsm.OpProfilePut, fsm.ProfilePut{Profile: p}) })
+	err = a.replaceProfile(p, func() error { return a.access.Write(r, fsm.OpProfilePut, fsm.ProfilePut{Profile: p}) })
 	return http.StatusOK, p, profileError(name, err)
 }
 
-// replace calls commit, unless p would be too large.
-func (a *ProfileRoutes) replace(p model.Profile, commit func() error) error {
+// replaceProfile calls commit, unless p would be too large.
+func (a *API) replaceProfile(p model.Profile, commit func() error) error {
 	return a.sizeLimiter.write(map[string]sizeFunc{p.Name: replaced(func(is *model.Profile) { *is = p })}, commit)
 }
 
-// Delete removes a profile and returns its last state.
-func (a *ProfileRoutes) Delete(_ http.Header, r *http.Request) (int, any, error) {
+// deleteProfile removes a profile and returns its last state.
+func (a *API) deleteProfile(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return 0, nil, err
 	}
-	p, err := a.Profile(name)
+	p, err := a.profile(name)
 	if err != nil && model.KindOf(err) != model.NotFound {
 		return 0, nil, err
 	}
 	// Try the delete even if the profile was not found here: another member may have just created it.
 	p.Name = name
-	err = a.Write(r, fsm.OpProfileDelete, fsm.ProfileDelete{Name: name})
+	err = a.access.Write(r, fsm.OpProfileDelete, fsm.ProfileDelete{Name: name})
 	return http.StatusOK, p, profileError(name, err)
 }

@@ -26,13 +26,13 @@ type changeRequest struct {
 	Now     json.RawMessage
 }
 
-// ChangeParams changes params if they have the values that the caller expects.
-func (a *ProfileRoutes) ChangeParams(_ http.Header, r *http.Request) (int, any, error) {
+// changeParams changes params if they have the values that the caller expects.
+func (a *API) changeParams(_ http.Header, r *http.Request) (int, any, error) {
 	changes, err := readChanges(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	err = a.sizeLimiter.write(sizeFuncs(changes), func() error { return a.Write(r, fsm.OpParamsChange, changes) })
+	err = a.sizeLimiter.write(sizeFuncs(changes), func() error { return a.access.Write(r, fsm.OpParamsChange, changes) })
 	if errors.Is(err, fsm.ErrNotFound) || errors.Is(err, fsm.ErrConflict) {
 		err = a.explainConflict(changes)
 	}
@@ -98,8 +98,8 @@ func describeChange(i int, c fsm.ParamChange) string {
 
 // explainConflict returns an error that names the refused change, as far as the current records show it. It does not
 // include values.
-func (a *ProfileRoutes) explainConflict(changes fsm.ParamsChange) error {
-	i, err := fsm.Find(a.Records, (*fsm.View).Misfit, changes)
+func (a *API) explainConflict(changes fsm.ParamsChange) error {
+	i, err := fsm.Find(a.Store, (*fsm.View).Misfit, changes)
 	c := changes.Changes[i]
 	switch {
 	case err == nil:

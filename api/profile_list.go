@@ -8,18 +8,19 @@ import (
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
 // listPiece caps the bytes of a list held in memory, plus one profile.
 const listPiece = 1 << 20
 
-// Kind returns the fields that profiles can be filtered by.
-func Kind() rest.ListKind { return rest.ListKindOf[model.Profile]("profiles", "Name") }
+// kindOfProfiles returns the fields that profiles can be filtered by.
+func kindOfProfiles() rest.ListKind { return rest.ListKindOf[model.Profile]("profiles", "Name") }
 
-// List returns the profiles that match the query. An unfiltered list is sent as stored.
-func (a *ProfileRoutes) List(h http.Header, r *http.Request) (int, any, error) {
-	q, err := Kind().Ask(r)
+// listProfiles returns the profiles that match the query. An unfiltered list is sent as stored.
+func (a *API) listProfiles(h http.Header, r *http.Request) (int, any, error) {
+	q, err := kindOfProfiles().Ask(r)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -33,10 +34,10 @@ func (a *ProfileRoutes) List(h http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Malformed, "after=%q: also requires the query parameter \"limit\", the number of profiles to return", after)
 	case q.Page:
 		// A page omits the tracking profile, which is not a record and cannot be changed.
-		return (&list{records: a.Records, after: after, left: q.Limit}).answer(h, true)
+		return (&list{records: a.Store, after: after, left: q.Limit}).answer(h, true)
 	}
-	l := &list{records: a.Records, left: math.MaxInt}
-	tracking, err := a.Tracking()
+	l := &list{records: a.Store, left: math.MaxInt}
+	tracking, err := a.Status.Profile()
 	if err == nil {
 		l.tracking = &tracking
 	} else if model.KindOf(err) != model.NotFound {
@@ -45,13 +46,13 @@ func (a *ProfileRoutes) List(h http.Header, r *http.Request) (int, any, error) {
 	if q.Plain() && q.Limit == math.MaxInt {
 		return l.answer(h, false)
 	}
-	return q.Answer(h, &source{list: l, profile: a.Profile})
+	return q.Answer(h, &source{list: l, api: a})
 }
 
 // list is a range of profiles as JSON, sorted by name. A list longer than one piece is read while it is sent,
 // each piece in its own transaction.
 type list struct {
-	records  Records
+	records  *store.Store
 	after    string         // the name to start after
 	left     int            // maximum number still to send
 	tracking *model.Profile // the tracking profile, until it is merged into the list; may be nil
@@ -148,8 +149,8 @@ func (l *list) render(some []fsm.ProfileJSON) (piece []byte) {
 
 // source adapts the list to rest.ListSource, for filtered queries.
 type source struct {
-	list    *list
-	profile func(name string) (model.Profile, error)
+	list *list
+	api  *API
 }
 
 func (s *source) Next() (items []rest.ListItem, err error) {
@@ -164,7 +165,7 @@ func (s *source) Next() (items []rest.ListItem, err error) {
 }
 
 func (s *source) Item(name string) (item rest.ListItem, ok bool, err error) {
-	p, err := s.profile(name)
+	p, err := s.api.profile(name)
 	if model.KindOf(err) == model.NotFound {
 		return item, false, nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -27,13 +28,21 @@ func paramKey(r *http.Request) (string, error) {
 	return key, nil
 }
 
-func (a *ProfileRoutes) Params(_ http.Header, r *http.Request) (int, any, error) {
-	p, err := a.Profile(rest.Name(r))
+func (a *API) getParams(_ http.Header, r *http.Request) (int, any, error) {
+	run, err := namedRun(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	if rest.Name(r) == model.TrackingProfile {
+		p, err := a.trackingProfile(run)
+		return http.StatusOK, p.Params, err
+	}
+	p, err := a.profile(rest.Name(r))
 	return http.StatusOK, p.Params, err
 }
 
-// ReplaceParams replaces all params and returns them.
-func (a *ProfileRoutes) ReplaceParams(_ http.Header, r *http.Request) (int, any, error) {
+// replaceParams replaces all params and returns them.
+func (a *API) replaceParams(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return 0, nil, err
@@ -43,28 +52,32 @@ func (a *ProfileRoutes) ReplaceParams(_ http.Header, r *http.Request) (int, any,
 		return 0, nil, err
 	}
 	err := a.sizeLimiter.write(map[string]sizeFunc{name: replaced(func(p *model.Profile) { p.Params = params })}, func() error {
-		return a.Write(r, fsm.OpParamsReplace, fsm.ParamsReplace{Profile: name, Params: params})
+		return a.access.Write(r, fsm.OpParamsReplace, fsm.ParamsReplace{Profile: name, Params: params})
 	})
 	return http.StatusOK, params, profileError(name, err)
 }
 
-// Param returns a param's bare value, or null if the profile lacks it.
-func (a *ProfileRoutes) Param(_ http.Header, r *http.Request) (int, any, error) {
+// getParam returns a param's bare value, or null if the profile lacks it.
+func (a *API) getParam(_ http.Header, r *http.Request) (int, any, error) {
+	run, err := namedRun(r)
+	if err != nil {
+		return 0, nil, err
+	}
 	key, err := paramKey(r)
 	if err != nil {
 		return 0, nil, err
+	}
+	if rest.Name(r) == model.TrackingProfile {
+		p, err := a.trackingProfile(run)
+		return http.StatusOK, p.Params[key], err
 	}
 	value, err := a.param(rest.Name(r), key)
 	return http.StatusOK, value, err
 }
 
-// param returns a param's value, or nil if the profile lacks it.
-func (a *ProfileRoutes) param(name, key string) (value any, err error) {
-	if name == model.TrackingProfile {
-		p, err := a.Tracking()
-		return p.Params[key], err
-	}
-	err = a.Records.View(func(v *fsm.View) error {
+// param returns a stored param's value, or nil if the profile lacks it.
+func (a *API) param(name, key string) (value any, err error) {
+	err = a.Store.View(func(v *fsm.View) error {
 		all, err := v.Stored(name).Params(key)
 		value = json.RawMessage(bytes.Clone(all[key]))
 		return err
@@ -72,7 +85,7 @@ func (a *ProfileRoutes) param(name, key string) (value any, err error) {
 	return value, profileError(name, err)
 }
 
-func (a *ProfileRoutes) SetParam(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) setParam(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	key, err := paramKey(r)
 	if err != nil {
@@ -86,13 +99,13 @@ func (a *ProfileRoutes) SetParam(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	err = a.sizeLimiter.write(map[string]sizeFunc{name: changed(map[string]int{key: encodedSize(value)})}, func() error {
-		return a.Write(r, fsm.OpParamSet, fsm.ParamSet{Profile: name, Key: key, Value: value})
+		return a.access.Write(r, fsm.OpParamSet, fsm.ParamSet{Profile: name, Key: key, Value: value})
 	})
 	return http.StatusOK, value, profileError(name, err)
 }
 
-// RemoveParam deletes a param and returns its last value.
-func (a *ProfileRoutes) RemoveParam(_ http.Header, r *http.Request) (int, any, error) {
+// removeParam deletes a param and returns its last value.
+func (a *API) removeParam(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	key, err := paramKey(r)
 	if err != nil {
@@ -105,12 +118,8 @@ func (a *ProfileRoutes) RemoveParam(_ http.Header, r *http.Request) (int, any, e
 	if err != nil {
 		return 0, nil, err
 	}
-	return http.StatusOK, old, aboutParam(name, key, a.remove(r, name, key))
-}
-
-func (a *ProfileRoutes) remove(r *http.Request, name, key string) error {
-	err := a.Write(r, fsm.OpParamRemove, fsm.ParamRemove{Profile: name, Key: key})
-	return err
+	err = a.access.Write(r, fsm.OpParamRemove, fsm.ParamRemove{Profile: name, Key: key})
+	return http.StatusOK, old, aboutParam(name, key, err)
 }
 
 func aboutParam(name, key string, err error) error {
@@ -126,14 +135,10 @@ const paramLimit = model.ProfileLimit / 2
 // sizeLimiter enforces the size limits of profiles. An older profile that exceeds a limit can still be read and
 // shrunk.
 type sizeLimiter struct {
-	records Records
+	records *store.Store
 
 	mu       sync.Mutex     // guards the fields below
 	reserved map[string]int // bytes reserved by pending writes, by profile
-}
-
-func newSizeLimiter(r Records) *sizeLimiter {
-	return &sizeLimiter{records: r, reserved: map[string]int{}}
 }
 
 // sizeFunc computes a profile's sizes for a write.

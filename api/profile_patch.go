@@ -13,8 +13,8 @@ import (
 // patchTries limits the attempts to apply a patch during concurrent changes.
 const patchTries = 10
 
-// Patch patches a profile and returns the result.
-func (a *ProfileRoutes) Patch(_ http.Header, r *http.Request) (int, any, error) {
+// patchProfile patches a profile and returns the result.
+func (a *API) patchProfile(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (p model.Profile, err error) {
 		err = patch.Apply(was, &p)
 		if err == nil && p.Name != was.Name {
@@ -26,8 +26,8 @@ func (a *ProfileRoutes) Patch(_ http.Header, r *http.Request) (int, any, error) 
 	return http.StatusOK, p, err
 }
 
-// PatchParams patches a profile's params.
-func (a *ProfileRoutes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
+// patchParams patches a profile's params.
+func (a *API) patchParams(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (model.Profile, error) {
 		p := was
 		p.Params = nil
@@ -38,7 +38,7 @@ func (a *ProfileRoutes) PatchParams(_ http.Header, r *http.Request) (int, any, e
 
 // patched applies r's patch to the stored profile. After a concurrent change it applies the patch again to
 // the new state, so the patch's test operations are checked again too.
-func (a *ProfileRoutes) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
+func (a *API) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
 		return p, err
@@ -47,7 +47,7 @@ func (a *ProfileRoutes) patched(r *http.Request, apply func(rest.Patch, model.Pr
 	if err != nil {
 		return p, err
 	}
-	if err := a.Opened(fsm.OpProfileChange); err != nil {
+	if err := a.access.Opened(fsm.OpProfileChange); err != nil {
 		return p, err
 	}
 	for range patchTries {
@@ -67,10 +67,10 @@ func withProfileName(name string, err error) error {
 	return err
 }
 
-func (a *ProfileRoutes) patchOnce(r *http.Request, apply func(model.Profile) (model.Profile, error)) (p model.Profile, err error) {
+func (a *API) patchOnce(r *http.Request, apply func(model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	var was model.Profile
 	var digest string
-	err = a.Records.View(func(v *fsm.View) (err error) {
+	err = a.Store.View(func(v *fsm.View) (err error) {
 		name := rest.Name(r)
 		digest = v.Stored(name).Digest()
 		was, err = v.Profile(name)
@@ -86,5 +86,7 @@ func (a *ProfileRoutes) patchOnce(r *http.Request, apply func(model.Profile) (mo
 	if p.Fill(); reflect.DeepEqual(p, was) {
 		return p, nil
 	}
-	return p, a.replace(p, func() error { return a.Write(r, fsm.OpProfileChange, fsm.ProfileChange{Profile: p, Was: digest}) })
+	return p, a.replaceProfile(p, func() error {
+		return a.access.Write(r, fsm.OpProfileChange, fsm.ProfileChange{Profile: p, Was: digest})
+	})
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The code in rebar*.go implements the remaining routes that Digital Rebar's clients call: object types,
-// indexes, actions, the log and the certificate. Object types that Theseus lacks have empty lists.
+// present returns the object types that Theseus shares with Digital Rebar.
+func present() []rest.ListKind { return []rest.ListKind{kindOfJobs(), kindOfProfiles(), kindOfUsers()} }
 
 // absent returns the object types that Digital Rebar has and Theseus lacks.
 func absent() []string {
@@ -17,18 +17,18 @@ func absent() []string {
 		"params", "plugin_providers", "plugins", "pools", "reservations", "roles", "stages", "subnets", "tasks", "templates", "tenants", "version_sets", "workflows"}
 }
 
-// Objects returns the types that can be listed.
-func (a *RebarRoutes) Objects(http.Header, *http.Request) (int, any, error) {
+// listObjects returns the types that can be listed.
+func listObjects(http.Header, *http.Request) (int, any, error) {
 	all := absent()
-	for _, k := range a.Kinds {
+	for _, k := range present() {
 		all = append(all, k.Name)
 	}
 	slices.Sort(all)
 	return http.StatusOK, all, nil
 }
 
-// AbsentType returns the empty list for a type that Theseus lacks.
-func AbsentType(h http.Header, r *http.Request) (int, any, error) {
+// listAbsent returns the empty list for a type that Theseus lacks.
+func listAbsent(h http.Header, r *http.Request) (int, any, error) {
 	if r.PathValue("type") == "prefs" { // in Digital Rebar, prefs is an object of settings, not a list
 		return http.StatusOK, rest.Empty{}, nil
 	}
@@ -39,27 +39,28 @@ func AbsentType(h http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.TaggedJSON([]byte("[]\n")), nil
 }
 
-// Indexes returns the fields that each type can be filtered and sorted by.
-func (a *RebarRoutes) Indexes(http.Header, *http.Request) (int, any, error) {
+// listIndexes returns the fields that each type can be filtered and sorted by.
+func listIndexes(http.Header, *http.Request) (int, any, error) {
 	all := map[string]map[string]rest.Index{}
 	for _, name := range absent() {
 		all[name] = map[string]rest.Index{}
 	}
-	for _, k := range a.Kinds {
+	for _, k := range present() {
 		all[k.Name] = k.Indexes()
 	}
 	return http.StatusOK, all, nil
 }
 
-// Index returns those fields for one type.
-func (a *RebarRoutes) Index(_ http.Header, r *http.Request) (int, any, error) {
+// getIndex returns those fields for one type.
+func getIndex(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("type")
 	if slices.Contains(absent(), name) {
 		return http.StatusOK, rest.Empty{}, nil
 	}
-	i := slices.IndexFunc(a.Kinds, func(k rest.ListKind) bool { return k.Name == name })
+	kinds := present()
+	i := slices.IndexFunc(kinds, func(k rest.ListKind) bool { return k.Name == name })
 	if i < 0 {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found").About("indexes", name)
 	}
-	return http.StatusOK, a.Kinds[i].Indexes(), nil
+	return http.StatusOK, kinds[i].Indexes(), nil
 }

@@ -1,21 +1,12 @@
 package api
 
 import (
-	"context"
 	"net/http"
 	"slices"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 )
-
-// ActionRunner starts jobs.
-type ActionRunner interface {
-	// Known returns the names of all actions.
-	Known() []string
-	// Trigger runs an action. made is false if it resumes an existing job.
-	Trigger(ctx context.Context, action, by, reason string) (j model.Job, made bool, err error)
-}
 
 // action describes an action in Digital Rebar's format.
 type action struct {
@@ -30,38 +21,38 @@ func actionOf(name string) action {
 	return action{Provider: "theseus", Model: "system", Command: name, RequiredParams: []string{}, OptionalParams: []string{}}
 }
 
-// Actions lists the jobs that an operator can start.
-func (a *RebarRoutes) Actions(http.Header, *http.Request) (int, any, error) {
+// listActions lists the jobs that an operator can start.
+func (a *API) listActions(http.Header, *http.Request) (int, any, error) {
 	all := []action{}
-	for _, name := range a.Runner.Known() {
+	for _, name := range a.Jobs.Known() {
 		all = append(all, actionOf(name))
 	}
 	return http.StatusOK, all, nil
 }
 
-// Action returns one action.
-func (a *RebarRoutes) Action(_ http.Header, r *http.Request) (int, any, error) {
+// getAction returns one action.
+func (a *API) getAction(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
-	if !slices.Contains(a.Runner.Known(), name) {
+	if !slices.Contains(a.Jobs.Known(), name) {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found").About("actions", name)
 	}
 	return http.StatusOK, actionOf(name), nil
 }
 
-// Run starts an action and returns its job.
-func (a *RebarRoutes) Run(h http.Header, r *http.Request) (int, any, error) {
+// runAction starts an action and returns its job.
+func (a *API) runAction(h http.Header, r *http.Request) (int, any, error) {
 	params := map[string]any{}
 	if err := rest.ReadStrict(r, &params); err != nil {
 		return 0, nil, err
 	}
-	if _, _, err := a.Action(h, r); err != nil {
+	if _, _, err := a.getAction(h, r); err != nil {
 		return 0, nil, err
 	}
 	name, by := r.PathValue("name"), rest.User(r)
 	for param := range params {
 		return 0, nil, model.Problemf(model.Malformed, "%s: the action %s takes no parameters: nothing was started", param, name)
 	}
-	j, made, err := a.Runner.Trigger(r.Context(), name, by, "asked for by "+by)
+	j, made, err := a.Jobs.Trigger(r.Context(), name, by, "asked for by "+by)
 	if made {
 		return http.StatusCreated, j, err
 	}

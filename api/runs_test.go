@@ -30,8 +30,7 @@ func memberWithRuns(t *testing.T) *member {
 		Deleted: func(context.Context) error { return nil }})
 	reader := control.NewStatus(control.StatusConfig{Records: m.cluster.store, Cluster: m.cluster, Comparer: quiet{}, Actions: c.Actions})
 	d := m.deps()
-	d.Status, d.Runs = reader, reader
-	d.Control, d.RunControl = c, c
+	d.Status, d.Control = reader, c
 	m.SetReady(d)
 	must(t, m.cluster, fsm.OpMemberReport, fsm.MemberReport{Member: d.Self})
 	for i, id := range []string{"u1", "u2"} {

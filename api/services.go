@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"net/http"
 	"slices"
 
@@ -9,41 +8,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Services lists the cluster's adopted services.
-type Services interface {
-	// List returns the services sorted by name, with the state of each host.
-	List(ctx context.Context) ([]model.Service, error)
-}
-
-// serviceDetails answers by member what only the page of one service shows.
-type serviceDetails interface {
-	// ClientNotes names the steps of a client that cannot be tried.
-	ClientNotes(ctx context.Context, service string) (map[string][]string, error)
-	ServiceBackups(ctx context.Context, service string) (map[string]model.HostBackups, error)
-}
-
-type serviceRoutes struct {
-	details  serviceDetails
-	services Services
-	control  runControl
-	page     runPage
-}
-
 func (a *API) routeServices() {
 	const services = rest.Root + "/services"
-	r, s := a.router, &a.services
-	r.Get(services, a.list(viewer, rest.ListKindOf[model.Service]("services", "Name"), s.list).ThatIsCostly()) // queries every host
-	r.Get(services+"/{name}", a.read(viewer, s.get).ThatIsCostly())
-	r.Post(services+"/{name}/restart", a.write(operator, s.restart).WithOptions())
+	r := a.router
+	r.Get(services, a.list(viewer, rest.ListKindOf[model.Service]("services", "Name"), a.listServices).ThatIsCostly()) // queries every host
+	r.Get(services+"/{name}", a.read(viewer, a.getService).ThatIsCostly())
+	r.Post(services+"/{name}/restart", a.write(operator, a.restartService).WithOptions())
 }
 
-func (a *serviceRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
-	all, err := a.services.List(r.Context())
+func (a *API) listServices(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := a.Upgrader.Services(r.Context())
 	return http.StatusOK, all, err
 }
 
-func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
-	all, err := a.services.List(r.Context())
+func (a *API) getService(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := a.Upgrader.Services(r.Context())
 	if err != nil {
 		return 0, nil, err
 	}
@@ -54,11 +33,11 @@ func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 			"on its hosts, or see `theseus service list`; a new one shows after its first probe", name).About("services", name)
 	}
 	s := all[i]
-	backups, err := a.details.ServiceBackups(r.Context(), name)
+	backups, err := a.Upgrader.ServiceBackups(r.Context(), name)
 	if err != nil {
 		return 0, nil, err
 	}
-	notes, err := a.details.ClientNotes(r.Context(), name)
+	notes, err := a.Upgrader.ClientNotes(r.Context(), name)
 	for i, m := range s.Members {
 		s.Members[i].HostBackups = backups[m.Name]
 		if m.Healthy {
@@ -68,15 +47,15 @@ func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, s, err
 }
 
-func (a *serviceRoutes) restart(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) restartService(_ http.Header, r *http.Request) (int, any, error) {
 	options, err := rest.ReadBody(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	id, err := a.control.StartRestart(r.Context(), r.PathValue("name"), options, rest.User(r))
+	id, err := a.Control.StartRestart(r.Context(), r.PathValue("name"), options, rest.User(r))
 	if err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page(id)
+	p, err := a.pageOf(id)
 	return http.StatusAccepted, p, err
 }

@@ -2,12 +2,10 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"slices"
 
 	"github.com/theseusd/theseus/api/access"
-	"github.com/theseusd/theseus/api/metrics"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -17,37 +15,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/patch/estatefile"
 )
 
-// hostSetup exports and plans the sections of the estate file other than backups and receivers.
-type hostSetup interface {
-	ExportSetup() (model.Setup, error)
-	PlanSetup(ctx context.Context, plan *estatefile.Plan, want model.Setup, by string) error
-}
-
-// setupRoutes serves the estate file.
-type setupRoutes struct {
-	hosts     hostSetup
-	records   records
-	access    *access.Control
-	receivers *notificationRoutes
-	metrics   *metrics.Registry
-}
-
 func (a *API) routeSetup() {
-	a.router.Get(rest.Root+"/estate", a.read(viewer, a.setup.export).WithoutShape()) // hosts and labels are its keys
-	a.router.Put(rest.Root+"/estate", a.patch(operator, a.setup.apply).Asks("dry-run", "prune"))
+	a.router.Get(rest.Root+"/estate", a.read(viewer, a.exportEstate).WithoutShape()) // hosts and labels are its keys
+	a.router.Put(rest.Root+"/estate", a.patch(operator, a.applyEstate).Asks("dry-run", "prune"))
 }
 
-func (a *setupRoutes) export(http.Header, *http.Request) (int, any, error) {
-	s, err := a.hosts.ExportSetup()
+func (a *API) exportEstate(http.Header, *http.Request) (int, any, error) {
+	s, err := a.Hosts.ExportSetup()
 	if err != nil {
 		return 0, nil, err
 	}
-	backups, err := fsm.Read(a.records, (*fsm.View).ScheduledBackups)
+	backups, err := fsm.Read(a.Store, (*fsm.View).ScheduledBackups)
 	if err != nil {
 		return 0, nil, err
 	}
 	s.Backups = backups.Schedule
-	stored, err := fsm.Read(a.records, storedReceivers)
+	stored, err := fsm.Read(a.Store, storedReceivers)
 	s.Receivers = []model.SetupReceiver{}
 	for _, one := range stored {
 		s.Receivers = append(s.Receivers, model.SetupReceiver{Name: one.Name, Events: one.Events, Signed: one.Secret != ""})
@@ -55,22 +38,22 @@ func (a *setupRoutes) export(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, s, err
 }
 
-func (a *setupRoutes) apply(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) applyEstate(_ http.Header, r *http.Request) (int, any, error) {
 	dryRun, err := rest.QuerySwitch(r, "dry-run")
 	if err != nil {
 		return 0, nil, err
 	}
 	if dryRun {
-		result, err := a.preview(r)
+		result, err := a.previewEstate(r)
 		return http.StatusOK, result, err
 	}
-	result, err := a.write(r)
+	result, err := a.writeEstate(r)
 	a.metrics.Applied(len(result.Changes), err)
 	return http.StatusOK, result, err
 }
 
-func (a *setupRoutes) preview(r *http.Request) (none model.SetupResult, err error) {
-	plan, err := a.plan(r)
+func (a *API) previewEstate(r *http.Request) (none model.SetupResult, err error) {
+	plan, err := a.planEstate(r)
 	if err != nil {
 		return none, err
 	}
@@ -84,8 +67,8 @@ func (a *setupRoutes) preview(r *http.Request) (none model.SetupResult, err erro
 	return result, nil
 }
 
-func (a *setupRoutes) write(r *http.Request) (none model.SetupResult, err error) {
-	plan, err := a.plan(r)
+func (a *API) writeEstate(r *http.Request) (none model.SetupResult, err error) {
+	plan, err := a.planEstate(r)
 	if err != nil {
 		return none, err
 	}
@@ -108,7 +91,7 @@ func (a *setupRoutes) write(r *http.Request) (none model.SetupResult, err error)
 	return result, plan.Write()
 }
 
-func (a *setupRoutes) plan(r *http.Request) (*estatefile.Plan, error) {
+func (a *API) planEstate(r *http.Request) (*estatefile.Plan, error) {
 	prune, err := rest.QuerySwitch(r, "prune")
 	if err != nil {
 		return nil, err
@@ -132,7 +115,7 @@ func (a *setupRoutes) plan(r *http.Request) (*estatefile.Plan, error) {
 	if err := a.planBackups(r, plan, want.Backups); err != nil {
 		return nil, err
 	}
-	return plan, a.hosts.PlanSetup(r.Context(), plan, want, rest.User(r))
+	return plan, a.Hosts.PlanSetup(r.Context(), plan, want, rest.User(r))
 }
 
 func hasSecrets(s model.Setup) bool {
@@ -140,8 +123,8 @@ func hasSecrets(s model.Setup) bool {
 		slices.ContainsFunc(s.Alerts, func(a model.SetupAlerts) bool { return a.URL+a.CA != "" })
 }
 
-func (a *setupRoutes) planBackups(r *http.Request, plan *estatefile.Plan, want *model.BackupSchedule) error {
-	stored, err := fsm.Read(a.records, (*fsm.View).ScheduledBackups)
+func (a *API) planBackups(r *http.Request, plan *estatefile.Plan, want *model.BackupSchedule) error {
+	stored, err := fsm.Read(a.Store, (*fsm.View).ScheduledBackups)
 	if err != nil {
 		return err
 	}
@@ -183,8 +166,8 @@ func storedReceivers(v *fsm.View) (all []model.SetupReceiver, err error) {
 	return all, err
 }
 
-func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want []model.SetupReceiver) error {
-	have, err := fsm.Read(a.records, storedReceivers)
+func (a *API) planReceivers(r *http.Request, plan *estatefile.Plan, want []model.SetupReceiver) error {
+	have, err := fsm.Read(a.Store, storedReceivers)
 	if err != nil {
 		return err
 	}
@@ -205,7 +188,7 @@ func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want
 			if s.URL == "" {
 				return s, estatefile.NoURL()
 			}
-			is, made, err := a.receivers.complete(receiver(s), keys[s.Name])
+			is, made, err := a.completeReceiver(receiver(s), keys[s.Name])
 			if made != "" {
 				plan.Warn(model.SectionReceivers, s.Name, "it gets a new key, which is not shown: give a secret-file if "+
 					notify.ReceiverPlace(is)+" verifies signatures")
@@ -213,7 +196,7 @@ func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want
 			s.Secret = is.Secret
 			return s, err
 		},
-		Put: func(s model.SetupReceiver) error { return a.receivers.write(r, receiver(s), keys[s.Name]) },
+		Put: func(s model.SetupReceiver) error { return a.writeReceiver(r, receiver(s), keys[s.Name]) },
 		Remove: func(s model.SetupReceiver) error {
 			return a.access.Write(r, fsm.OpReceiverDelete, fsm.ReceiverDelete{Name: s.Name})
 		},

@@ -19,7 +19,7 @@ func BenchmarkStatus(b *testing.B) {
 	m.level.Set(slog.LevelInfo)
 	m.upgrader.profile = &model.Profile{Name: model.TrackingProfile, Params: map[string]any{"transcript": strings.Repeat("a line of it ", 290)}}
 	m.upgrader.profile.Fill()
-	p, err := m.tracked.page()
+	p, err := m.trackingPage()
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -24,40 +25,23 @@ const (
 	bundleNote     = 3 * time.Second
 )
 
-// supportRoutes serves members' logs and support bundles. It works even if there is no leader or the store
-// has stopped.
-type supportRoutes struct {
-	deps Deps
-	info func() (model.Info, error)
-	note func(r *http.Request, class model.AuditClass, what string) error // adds an audit line
-}
-
+// routeSupport registers members' logs and support bundles. They work even if there is no leader or the store has stopped.
 func (a *API) routeSupport() {
-	s := &a.support
 	a.router.Handle(http.MethodGet, rest.Root+"/system/members/{name}/log",
-		a.known(operator, s.ifServed(s.log)).Asks("since", "after", "level", "limit").ThatIsCostly())
-	a.router.Handle(http.MethodGet, rest.Root+"/system/support-bundle", a.known(operator, s.ifServed(s.bundle)).Asks("timeout").ThatIsCostly())
+		a.known(operator, a.getMemberLog).Asks("since", "after", "level", "limit").ThatIsCostly())
+	a.router.Handle(http.MethodGet, rest.Root+"/system/support-bundle", a.known(operator, a.getBundle).Asks("timeout").ThatIsCostly())
 }
 
-func (a *supportRoutes) ifServed(next rest.Handler) rest.Handler {
-	return func(h http.Header, r *http.Request) (int, any, error) {
-		if a.deps.Support == nil {
-			return 0, nil, model.Problemf(model.NotFound, "this server does not collect logs")
-		}
-		return next(h, r)
-	}
-}
-
-func (a *supportRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
-	q, err := logQuery(r)
+func (a *API) getMemberLog(_ http.Header, r *http.Request) (int, any, error) {
+	q, err := readLogQuery(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	log, err := a.deps.Support.Log(r.Context(), r.PathValue("name"), q)
+	log, err := a.memberLog(r.Context(), r.PathValue("name"), q)
 	return http.StatusOK, log, err
 }
 
-func logQuery(r *http.Request) (q LogQuery, err error) {
+func readLogQuery(r *http.Request) (q logQuery, err error) {
 	for _, name := range []string{"since", "after"} {
 		text, came, err := rest.QueryValue(r, name)
 		if err != nil {
@@ -88,12 +72,12 @@ func logQuery(r *http.Request) (q LogQuery, err error) {
 	return q, err
 }
 
-func (a *supportRoutes) bundle(h http.Header, r *http.Request) (int, any, error) {
+func (a *API) getBundle(h http.Header, r *http.Request) (int, any, error) {
 	seconds, err := rest.QueryNumber(r, "timeout", bundleSeconds, 1, bundleLongest)
 	if err != nil {
 		return 0, nil, err
 	}
-	file, err := a.deps.Support.Bundle(r.Context(), rest.User(r), time.Duration(seconds)*time.Second, a.parts(a.audit(r)))
+	file, err := a.bundle(r.Context(), rest.User(r), time.Duration(seconds)*time.Second, a.clusterParts(a.auditBundle(r)))
 	if err != nil {
 		return 0, nil, err
 	}
@@ -101,12 +85,12 @@ func (a *supportRoutes) bundle(h http.Header, r *http.Request) (int, any, error)
 	return http.StatusOK, rest.Download{Kind: "application/octet-stream", Size: int64(len(file)), Body: io.NopCloser(bytes.NewReader(file))}, nil
 }
 
-// audit records the request in the audit trail. A failure is not fatal, because a bundle is needed most when
+// auditBundle records the request in the audit trail. A failure is not fatal, because a bundle is needed most when
 // there is no quorum.
-func (a *supportRoutes) audit(r *http.Request) error {
+func (a *API) auditBundle(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), bundleNote)
 	defer cancel()
-	return a.note(r.WithContext(ctx), model.AuditWork, "collected a support bundle")
+	return a.access.Note(r.WithContext(ctx), model.AuditWork, "collected a support bundle")
 }
 
 // bundledAudit is the audit trail in a bundle.
@@ -115,29 +99,28 @@ type bundledAudit struct {
 	Acts       []model.Act `json:"acts"`
 }
 
-// parts lists the cluster-wide state that a bundle may contain. Add nothing that holds profiles or secrets.
-func (a *supportRoutes) parts(unrecorded error) []BundlePart {
-	d := a.deps
-	return []BundlePart{
-		JSONPart("info", "cluster version, leader and issues", local(a.info)),
-		JSONPart("peers", "members with their roles and versions", d.Cluster.Peers),
-		JSONPart("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
-		JSONPart("runs", "status and transcript of each open run", local(a.openRuns)),
-		JSONPart("history", "past upgrades", viewed(d.Store, report.History)),
-		JSONPart("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
-		JSONPart("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
-		JSONPart("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
-		JSONPart("services", "services with version, health and drift on each host", d.Services.List),
-		JSONPart("hosts", "hosts with their updates, needs and maintenance", a.hosts),
-		JSONPart("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
-		JSONPart("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
-		JSONPart("features", "features, with the reason for each that is off", local(d.Status.Features)),
-		JSONPart("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
-		JSONPart("backups", "names and locations of backups", d.Backups.List),
-		JSONPart("backup-schedule", "the backup schedule and its results", viewed(d.Store, (*fsm.View).ScheduledBackups)),
-		JSONPart("troubles", "open troubles outside of upgrades", viewed(d.Store, (*fsm.View).Troubles)),
-		JSONPart("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
-		JSONPart("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
+// clusterParts lists the cluster-wide state that a bundle may contain. Add nothing that holds profiles or secrets.
+func (a *API) clusterParts(unrecorded error) []bundlePart {
+	return []bundlePart{
+		jsonPart("info", "cluster version, leader and issues", local(a.ownInfo)),
+		jsonPart("peers", "members with their roles and versions", a.Cluster.Peers),
+		jsonPart("upgrade", "status and transcript of the current upgrade", local(a.bundledUpgrade)),
+		jsonPart("runs", "status and transcript of each open run", local(a.openRuns)),
+		jsonPart("history", "past upgrades", viewed(a.Store, report.History)),
+		jsonPart("transcripts", "details and transcripts of the latest upgrades", local(a.latestUpgrades)),
+		jsonPart("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return a.Checker.Report(ctx, nil) }),
+		jsonPart("verify", "findings of `theseus system upgrade verify`", a.Verifier.Verify),
+		jsonPart("services", "services with version, health and drift on each host", a.Upgrader.Services),
+		jsonPart("hosts", "hosts with their updates, needs and maintenance", a.bundledHosts),
+		jsonPart("patch-schedule", "the patch schedule and its last result", viewed(a.Store, (*fsm.View).PatchSchedule)),
+		jsonPart("patch-schedules", "all patch schedules, including the named ones", viewed(a.Store, (*fsm.View).PatchSchedules)),
+		jsonPart("features", "features, with the reason for each that is off", local(a.Status.Features)),
+		jsonPart("jobs", "jobs, without their logs and checkpoints", local(a.bundledJobs)),
+		jsonPart("backups", "names and locations of backups", a.Backups.List),
+		jsonPart("backup-schedule", "the backup schedule and its results", viewed(a.Store, (*fsm.View).ScheduledBackups)),
+		jsonPart("troubles", "open troubles outside of upgrades", viewed(a.Store, (*fsm.View).Troubles)),
+		jsonPart("notifications", "receivers and their last errors", local(a.Notifier.Receivers)),
+		jsonPart("audit", "the latest lines of the audit trail", viewed(a.Store, func(v *fsm.View) (b bundledAudit, err error) {
 			if unrecorded != nil {
 				b.Unrecorded = unrecorded.Error()
 			}
@@ -151,29 +134,29 @@ func local[V any](read func() (V, error)) func(context.Context) (V, error) {
 	return func(context.Context) (V, error) { return read() }
 }
 
-func viewed[V any](in records, read func(*fsm.View) (V, error)) func(context.Context) (V, error) {
+func viewed[V any](in *store.Store, read func(*fsm.View) (V, error)) func(context.Context) (V, error) {
 	return func(context.Context) (value V, err error) {
 		return fsm.Read(in, read)
 	}
 }
 
-// upgrade returns the tracking profile, or nil if there is no upgrade.
-func (a *supportRoutes) upgrade() (*model.Profile, error) {
-	p, err := a.deps.Status.Profile()
+// bundledUpgrade returns the tracking profile, or nil if there is no upgrade.
+func (a *API) bundledUpgrade() (*model.Profile, error) {
+	p, err := a.Status.Profile()
 	if model.KindOf(err) == model.NotFound {
 		return nil, nil
 	}
 	return &p, err
 }
 
-func (a *supportRoutes) openRuns() ([]model.Profile, error) {
-	all, err := a.deps.Runs.Runs(false)
+func (a *API) openRuns() ([]model.Profile, error) {
+	all, err := a.Status.Runs(false)
 	open := []model.Profile{}
 	for _, run := range all {
 		if !run.Open {
 			continue
 		}
-		p, err := a.deps.Runs.ProfileOf(run.ID)
+		p, err := a.Status.ProfileOf(run.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -182,9 +165,9 @@ func (a *supportRoutes) openRuns() ([]model.Profile, error) {
 	return open, err
 }
 
-// jobs omits free-form text from migrations, which may quote profiles.
-func (a *supportRoutes) jobs() ([]model.Job, error) {
-	all, err := a.deps.Jobs.Jobs()
+// bundledJobs omits free-form text from migrations, which may quote profiles.
+func (a *API) bundledJobs() ([]model.Job, error) {
+	all, err := a.Jobs.Jobs()
 	all = slices.Clone(all)
 	for i := range all {
 		all[i].Log, all[i].Checkpoint = nil, ""
@@ -192,18 +175,18 @@ func (a *supportRoutes) jobs() ([]model.Job, error) {
 	return all, err
 }
 
-func (a *supportRoutes) hosts(ctx context.Context) ([]model.Host, error) {
-	return a.deps.Estate.ListOn(ctx, "", false)
+func (a *API) bundledHosts(ctx context.Context) ([]model.Host, error) {
+	return a.Hosts.ListOn(ctx, "", false)
 }
 
-func (a *supportRoutes) latestUpgrades() ([]report.PastUpgrade, error) {
-	history, err := fsm.Read(a.deps.Store, report.History) // newest first
+func (a *API) latestUpgrades() ([]report.PastUpgrade, error) {
+	history, err := fsm.Read(a.Store, report.History) // newest first
 	if err != nil {
 		return nil, err
 	}
 	latest := make([]report.PastUpgrade, min(len(history), bundleUpgrades))
 	for i := range latest {
-		if latest[i], err = report.ReadHistoryItem(a.deps.Store, callsOf(a.deps.Patching), history[i].ID); err != nil {
+		if latest[i], err = report.ReadHistoryItem(a.Store, a.operatorCalls, history[i].ID); err != nil {
 			return nil, err
 		}
 	}

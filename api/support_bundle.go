@@ -18,21 +18,21 @@ import (
 	"github.com/theseusd/theseus/store/logtail"
 )
 
-// BundleFolder is the directory in the archive that holds all files.
-const BundleFolder = "theseus-support/"
+// bundleFolder is the directory in the archive that holds all files.
+const bundleFolder = "theseus-support/"
 
 // maxParallel limits how many parts are collected at a time.
 const maxParallel = 64
 
-// BundlePart is a file of the bundle. Only explicitly listed parts are included.
-type BundlePart struct {
+// bundlePart is a file of the bundle. Only explicitly listed parts are included.
+type bundlePart struct {
 	file, what string
 	read       func(context.Context) (content []byte, note string, err error)
 }
 
-// JSONPart makes a part from a value. The bundle masks secrets in all of its strings.
-func JSONPart[V any](file, what string, read func(context.Context) (V, error)) BundlePart {
-	return BundlePart{file + ".json", what, func(ctx context.Context) ([]byte, string, error) {
+// jsonPart makes a part from a value. The bundle masks secrets in all of its strings.
+func jsonPart[V any](file, what string, read func(context.Context) (V, error)) bundlePart {
+	return bundlePart{file + ".json", what, func(ctx context.Context) ([]byte, string, error) {
 		v, err := read(ctx)
 		if err != nil {
 			return nil, "", err
@@ -47,21 +47,21 @@ func JSONPart[V any](file, what string, read func(context.Context) (V, error)) B
 }
 
 // memberParts returns the parts for each member's report and log, which that member has already scrubbed.
-func (c *Collector) memberParts(s *scrub.Scrubber) (parts []BundlePart) {
-	all, err := c.members()
+func (a *API) memberParts(s *scrub.Scrubber) (parts []bundlePart) {
+	all, err := a.members()
 	if err != nil {
-		parts = append(parts, BundlePart{"members/", "the other members", func(context.Context) ([]byte, string, error) { return nil, "", err }})
+		parts = append(parts, bundlePart{"members/", "the other members", func(context.Context) ([]byte, string, error) { return nil, "", err }})
 	}
 	for _, m := range all {
 		dir := "members/" + url.PathEscape(m.Name) + "/"
 		if strings.Trim(m.Name, ".") == "" {
 			dir = "members/" + m.ID + "/"
 		}
-		report := JSONPart(dir+"member", "version, issues, Raft state and settings of "+m.Name, func(ctx context.Context) (json.RawMessage, error) {
-			return callMember[json.RawMessage](ctx, c.Cluster, m, pathReport, LogQuery{})
+		report := jsonPart(dir+"member", "version, issues, Raft state and settings of "+m.Name, func(ctx context.Context) (json.RawMessage, error) {
+			return callMember[json.RawMessage](ctx, a.Cluster, m, pathReport, logQuery{})
 		})
-		parts = append(parts, report, BundlePart{dir + "log.txt", "recent log of " + m.Name, func(ctx context.Context) ([]byte, string, error) {
-			log, err := c.fetchLog(ctx, m, LogQuery{}, s)
+		parts = append(parts, report, bundlePart{dir + "log.txt", "recent log of " + m.Name, func(ctx context.Context) ([]byte, string, error) {
+			log, err := a.fetchLog(ctx, m, logQuery{}, s)
 			var text bytes.Buffer
 			for _, l := range log.Lines {
 				text.WriteString(logtail.Text(l) + "\n")
@@ -85,7 +85,7 @@ type collected struct {
 
 // collect reads a part. A panic fails only that part, so that a broken cluster's state cannot crash the
 // collecting member.
-func (p BundlePart) collect(ctx context.Context, index int) (got collected) {
+func (p bundlePart) collect(ctx context.Context, index int) (got collected) {
 	got.index = index
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -96,17 +96,17 @@ func (p BundlePart) collect(ctx context.Context, index int) (got collected) {
 	return got
 }
 
-// Bundle returns a tar.gz with the given parts, those of every member, and an index. A part that
+// bundle returns a tar.gz with the given parts, those of every member, and an index. A part that
 // fails, or is not ready within the time limit, is named in the index as missing.
-func (c *Collector) Bundle(ctx context.Context, by string, within time.Duration, parts []BundlePart) ([]byte, error) {
-	s := c.scrubber()
-	parts = slices.Concat(parts, c.memberParts(s))
-	index := model.BundleIndex{Made: model.Stamp(time.Now()), By: by, Through: c.Self.Name}
+func (a *API) bundle(ctx context.Context, by string, within time.Duration, parts []bundlePart) ([]byte, error) {
+	s := a.scrubber()
+	parts = slices.Concat(parts, a.memberParts(s))
+	index := model.BundleIndex{Made: model.Stamp(time.Now()), By: by, Through: a.Self.Name}
 	late := fmt.Sprintf("no answer within %s", within)
 	for _, p := range parts {
 		index.Parts = append(index.Parts, model.BundlePart{File: p.file, What: p.what, Missing: late})
 	}
-	a := newArchive()
+	out := newArchive()
 	for got := range collect(ctx, within, parts) {
 		entry := &index.Parts[got.index]
 		if got.err != nil {
@@ -117,20 +117,20 @@ func (c *Collector) Bundle(ctx context.Context, by string, within time.Duration,
 			got.content = s.JSON(got.content)
 		}
 		entry.Missing, entry.Note = "", got.note
-		a.add(entry.File, got.content)
+		out.add(entry.File, got.content)
 	}
 	raw, err := json.MarshalIndent(index, "", "  ")
-	a.add("index.json", append(raw, '\n'))
-	a.add("index.txt", []byte(indexText(index)))
-	if err := errors.Join(err, a.close(), ctx.Err()); err != nil {
+	out.add("index.json", append(raw, '\n'))
+	out.add("index.txt", []byte(indexText(index)))
+	if err := errors.Join(err, out.close(), ctx.Err()); err != nil {
 		return nil, err
 	}
-	return a.file.Bytes(), nil
+	return out.file.Bytes(), nil
 }
 
 // collect reads the parts concurrently. The channel closes at the time limit, even if a part ignores
 // its context.
-func collect(ctx context.Context, within time.Duration, parts []BundlePart) <-chan collected {
+func collect(ctx context.Context, within time.Duration, parts []bundlePart) <-chan collected {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	results, inTime, slots := make(chan collected), make(chan collected), make(chan struct{}, maxParallel)
 	for i, p := range parts {
@@ -208,7 +208,7 @@ func newArchive() *archive {
 
 func (a *archive) add(name string, content []byte) {
 	if a.err == nil {
-		a.err = a.tar.WriteHeader(&tar.Header{Name: BundleFolder + name, Mode: 0o600, Size: int64(len(content)), ModTime: time.Now().Truncate(time.Second)})
+		a.err = a.tar.WriteHeader(&tar.Header{Name: bundleFolder + name, Mode: 0o600, Size: int64(len(content)), ModTime: time.Now().Truncate(time.Second)})
 	}
 	if a.err == nil {
 		_, a.err = a.tar.Write(content)

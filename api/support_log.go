@@ -16,16 +16,16 @@ const (
 	logBytes   = 1 << 20         // total size of the lines in one response; below port.Limit
 )
 
-// LogQuery selects log lines. The zero value selects all.
-type LogQuery struct {
+// logQuery selects log lines. The zero value selects all.
+type logQuery struct {
 	After time.Time `json:"after"`
 	Level string    `json:"level"` // minimum level
 	Limit int       `json:"limit"` // return only this many of the newest lines
 }
 
-// Log returns the recent log of a member, given by name or ID.
-func (c *Collector) Log(ctx context.Context, member string, q LogQuery) (model.MemberLog, error) {
-	all, err := c.members()
+// memberLog returns the recent log of a member, given by name or ID.
+func (a *API) memberLog(ctx context.Context, member string, q logQuery) (model.MemberLog, error) {
+	all, err := a.members()
 	i := slices.IndexFunc(all, func(m model.Member) bool { return m.ID == member || m.Name == member })
 	if i < 0 && err != nil {
 		return model.MemberLog{}, err
@@ -35,13 +35,13 @@ func (c *Collector) Log(ctx context.Context, member string, q LogQuery) (model.M
 	}
 	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
-	return c.fetchLog(ctx, all[i], q, c.scrubber())
+	return a.fetchLog(ctx, all[i], q, a.scrubber())
 }
 
 // fetchLog fetches a member's log, and masks the secrets that this member knows. The other member may no
 // longer know them: it may have lost part of its environment when its watcher restarted it.
-func (c *Collector) fetchLog(ctx context.Context, m model.Member, q LogQuery, s *scrub.Scrubber) (model.MemberLog, error) {
-	log, err := callMember[model.MemberLog](ctx, c.Cluster, m, pathLog, q)
+func (a *API) fetchLog(ctx context.Context, m model.Member, q logQuery, s *scrub.Scrubber) (model.MemberLog, error) {
+	log, err := callMember[model.MemberLog](ctx, a.Cluster, m, pathLog, q)
 	for i := range log.Lines {
 		l := &log.Lines[i]
 		l.Message = s.Known(l.Message)
@@ -52,13 +52,13 @@ func (c *Collector) fetchLog(ctx context.Context, m model.Member, q LogQuery, s 
 	return log, err
 }
 
-func (c *Collector) handleLog(_ context.Context, question json.RawMessage) (any, error) {
-	var q LogQuery
+func (a *API) handleLog(_ context.Context, question json.RawMessage) (any, error) {
+	var q logQuery
 	if err := json.Unmarshal(question, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the query for log lines: %v", err)
 	}
-	lines, note := c.Tail.Recent(q.After)
-	s, next := c.scrubber(), q.After
+	lines, note := a.Tail.Recent(q.After)
+	s, next := a.scrubber(), q.After
 	if len(lines) > 0 {
 		next = lines[len(lines)-1].Time
 	}
@@ -75,7 +75,7 @@ func (c *Collector) handleLog(_ context.Context, question json.RawMessage) (any,
 	first := len(lines)
 	for size := 0; first > 0 && (q.Limit == 0 || len(lines)-first < q.Limit); first-- {
 		l := &lines[first-1]
-		l.Member, l.Message = c.Self.Name, mask(model.LogField{Value: l.Message})
+		l.Member, l.Message = a.Self.Name, mask(model.LogField{Value: l.Message})
 		for i, f := range l.Fields {
 			if l.Message == logtail.MigrationOutput && f.Name == "text" {
 				f.Value = scrub.Mask

@@ -13,22 +13,22 @@ import (
 )
 
 // scrubber returns a scrubber that also masks the secrets known to this member.
-func (c *Collector) scrubber() *scrub.Scrubber {
-	known := slices.Concat(c.Secrets(), envSecrets(os.Environ()))
-	files, _ := filepath.Glob(filepath.Join(c.ServiceRoot, "/etc/theseus/services/*.env"))
+func (a *API) scrubber() *scrub.Scrubber {
+	known := slices.Concat(a.Process.Secrets(), envSecrets(os.Environ()))
+	files, _ := filepath.Glob(filepath.Join(a.ServiceRoot, "/etc/theseus/services/*.env"))
 	for _, file := range files {
 		env, _ := shell.ReadEnv(file) // if only root may read the file, the root helper has already masked its values
 		known = append(known, envSecrets(env)...)
 	}
 	// If the records cannot be read, the URLs and keys of notification receivers are still masked by pattern.
-	c.Records.View(func(v *fsm.View) error {
+	a.Store.View(func(v *fsm.View) error {
 		box, err := fsm.Past{View: v}.Outbox()
 		for _, r := range box.Receivers {
 			known = append(append(known, r.URL, r.Secret, strings.TrimPrefix(r.Secret, "whsec_")), scrub.OfURL(r.URL)...)
 		}
 		return err
 	})
-	servers, _ := fsm.Read(c.Records, (*fsm.View).AlertServers) // likewise
+	servers, _ := fsm.Read(a.Store, (*fsm.View).AlertServers) // likewise
 	for _, s := range servers {
 		known = slices.Concat(known, scrub.OfURL(s.URL), scrub.OfHeader(s.Header))
 	}

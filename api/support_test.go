@@ -32,13 +32,12 @@ func (l loopback) Call(ctx context.Context, _, path string, in, out any) error {
 	return json.Unmarshal(raw, out)
 }
 
-func (m *member) collector() *Collector {
+func sampleTail() *logtail.Tail {
 	tail := logtail.New(slog.NewTextHandler(io.Discard, nil))
 	slog.New(tail).Info("first")
-	slog.New(tail).Warn("second", "error", "login failed with hunter2-known")
+	slog.New(tail).Warn("second", "error", "login failed with known-password")
 	slog.New(tail).Info("third")
-	return NewCollector(SupportConfig{Self: model.Member{ID: "m1", Name: "n1"}, Cluster: loopback{}, Records: m.cluster.store, Tail: tail,
-		Report: func() MemberReport { return MemberReport{} }, Secrets: func() []string { return []string{"hunter2-known"} }})
+	return tail
 }
 
 func TestMemberLog_Query(t *testing.T) {
@@ -95,7 +94,7 @@ func TestSupportBundle_Hosts(t *testing.T) {
 			break
 		}
 		text, _ := io.ReadAll(archive) // a short read fails the comparison
-		files[strings.TrimPrefix(file.Name, BundleFolder)] = string(text)
+		files[strings.TrimPrefix(file.Name, bundleFolder)] = string(text)
 	}
 	for file, want := range map[string]string{"hosts.json": `"libssl3"`, "patch-schedule.json": "Sun 02:00-05:00"} {
 		if !strings.Contains(files[file], want) {

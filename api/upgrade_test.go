@@ -71,3 +71,13 @@ func TestAPIShapes_OmitVerifyRoute(t *testing.T) {
 		}
 	}
 }
+
+func TestRollback_PassesOnWhatToIgnore(t *testing.T) {
+	m := readyMember(t)
+	m.upgrader.profile = &model.Profile{}
+	m.want(t, "POST", "/api/v3/system/upgrade/rollback?ignore=writes,backup", "", 202, "")
+	m.want(t, "POST", "/api/v3/system/upgrade/rollback?ignore=quorum", "", 400, "")
+	if got := string(m.upgrader.got); got != "rollback backup writes" {
+		t.Errorf("the last request was %q", got)
+	}
+}

@@ -13,32 +13,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/stage"
 )
 
-// Uploads receives packages, whole or in parts.
-type Uploads interface {
-	Stage(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error)
-	Received(ctx context.Context, by, digest string) (stage.Received, error)
-}
-
-// Staging has the operations on a package other than the plain upload.
-type Staging interface {
-	// Inline stages a package and starts the upgrade.
-	Inline(ctx context.Context, in stage.Request) (model.BlobInfo, stage.Outcome, error)
-	Unstage(ctx context.Context, by string) (model.Unstaged, error)
-}
-
-// uploadRoutes stages and unstages packages.
-type uploadRoutes struct {
-	uploads Uploads
-	staging Staging
-}
-
-// stage streams in a package, or part of one, of any length and content type.
-func (a *uploadRoutes) stage(_ http.Header, r *http.Request) (int, any, error) {
+// stageUpload streams in a package, or part of one, of any length and content type.
+func (a *API) stageUpload(_ http.Header, r *http.Request) (int, any, error) {
 	up, err := readUpload(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	return receiveArchive(r, up, a.uploads.Stage)
+	return receiveArchive(r, up, a.Uploads.Stage)
 }
 
 // receiveArchive passes the file in r to stage.
@@ -64,8 +45,8 @@ func stagedStatus(came stage.Outcome) int {
 	return http.StatusOK
 }
 
-// received returns an upload's progress.
-func (a *uploadRoutes) received(_ http.Header, r *http.Request) (int, any, error) {
+// uploadProgress returns an upload's progress.
+func (a *API) uploadProgress(_ http.Header, r *http.Request) (int, any, error) {
 	digest, err := requestedDigest(r)
 	if err != nil {
 		return 0, nil, err
@@ -73,23 +54,23 @@ func (a *uploadRoutes) received(_ http.Header, r *http.Request) (int, any, error
 	if digest == "" {
 		return 0, nil, model.Problemf(model.Malformed, "sha256: missing: identify the upload by the SHA-256 of the whole archive, in hex")
 	}
-	got, err := a.uploads.Received(r.Context(), rest.User(r), digest)
+	got, err := a.Uploads.Received(r.Context(), rest.User(r), digest)
 	return http.StatusOK, got, err
 }
 
 // unstage deletes the upgrade, or returns 202 if a step must end first.
-func (a *uploadRoutes) unstage(_ http.Header, r *http.Request) (int, any, error) {
-	came, err := a.staging.Unstage(r.Context(), rest.User(r))
+func (a *API) unstage(_ http.Header, r *http.Request) (int, any, error) {
+	came, err := a.Control.Unstage(r.Context(), rest.User(r))
 	if came.Pending {
 		return http.StatusAccepted, came, err
 	}
 	return http.StatusOK, came, err
 }
 
-// inline is Digital Rebar's one-step upgrade. The response is sent before any restart, because a
+// inlineUpgrade is Digital Rebar's one-step upgrade. The response is sent before any restart, because a
 // swap waits for open requests.
-func (a *uploadRoutes) inline(_ http.Header, r *http.Request) (int, any, error) {
-	return receiveArchive(r, stage.Request{By: rest.User(r), Total: max(0, r.ContentLength)}, a.staging.Inline)
+func (a *API) inlineUpgrade(_ http.Header, r *http.Request) (int, any, error) {
+	return receiveArchive(r, stage.Request{By: rest.User(r), Total: max(0, r.ContentLength)}, a.Control.Inline)
 }
 
 // readUpload parses the query and headers that describe an upload.

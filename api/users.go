@@ -16,13 +16,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// userRoutes manages users, passwords and tokens.
-type userRoutes struct {
-	records records
-	access  *access.Control
-	self    string // this member's ID
-}
-
 // userName excludes the colon, which ends the name in a login. The name "theseusd" is reserved
 // for the members' own actions.
 var userName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9._@-]{0,63}$`) })
@@ -73,23 +66,23 @@ func accountOf(u model.User) model.Account {
 }
 
 // account returns the named user from the current records.
-func (a *userRoutes) account(name string) (model.Account, error) {
-	u, err := fsm.Find(a.records, (*fsm.View).User, name)
+func (a *API) account(name string) (model.Account, error) {
+	u, err := fsm.Find(a.Store, (*fsm.View).User, name)
 	return accountOf(u), userError(name, err)
 }
 
-func (a *userRoutes) list(http.Header, *http.Request) (int, any, error) {
+func (a *API) listUsers(http.Header, *http.Request) (int, any, error) {
 	all := []model.Account{}
-	users, err := fsm.Read(a.records, (*fsm.View).Users)
+	users, err := fsm.Read(a.Store, (*fsm.View).Users)
 	for _, u := range users {
 		all = append(all, accountOf(u))
 	}
 	return http.StatusOK, all, err
 }
 
-// get returns the caller's own user, or any user to an admin. It does not reveal whether other
+// getUser returns the caller's own user, or any user to an admin. It does not reveal whether other
 // users exist.
-func (a *userRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) getUser(_ http.Header, r *http.Request) (int, any, error) {
 	name, who := rest.Name(r), access.LoginOf(r)
 	if who.Role != access.Admin && who.User != name {
 		return 0, nil, model.Problemf(model.Forbidden, "%s may not view other users: ask an admin", who.User).About("users", name)
@@ -98,9 +91,9 @@ func (a *userRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, u, err
 }
 
-// create adds a user. The default role is viewer, and a user without a password cannot log in with
+// createUser adds a user. The default role is viewer, and a user without a password cannot log in with
 // one.
-func (a *userRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) createUser(_ http.Header, r *http.Request) (int, any, error) {
 	var ask userRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
@@ -129,7 +122,7 @@ func (a *userRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // changeRole replaces a user's role, the only field that can be replaced.
-func (a *userRoutes) changeRole(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) changeRole(_ http.Header, r *http.Request) (int, any, error) {
 	var ask userRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
@@ -137,8 +130,8 @@ func (a *userRoutes) changeRole(_ http.Header, r *http.Request) (int, any, error
 	return a.updateUser(r, ask)
 }
 
-// patch is changeRole for a request with a patch.
-func (a *userRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
+// patchUser is changeRole for a request with a patch.
+func (a *API) patchUser(_ http.Header, r *http.Request) (int, any, error) {
 	patch, err := rest.ReadPatch(r)
 	if err != nil {
 		return 0, nil, err
@@ -158,7 +151,7 @@ func (a *userRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 // updateUser applies the replaceable fields of ask to a user.
-func (a *userRoutes) updateUser(r *http.Request, ask userRequest) (int, any, error) {
+func (a *API) updateUser(r *http.Request, ask userRequest) (int, any, error) {
 	name := r.PathValue("name")
 	if ask.Name != "" && ask.Name != name {
 		return 0, nil, model.Problemf(model.Refused, "Name %q: a user cannot be renamed", ask.Name).About("users", name)
@@ -170,11 +163,11 @@ func (a *userRoutes) updateUser(r *http.Request, ask userRequest) (int, any, err
 	if err != nil {
 		return 0, nil, err
 	}
-	return a.change(r, fsm.OpUserRole, fsm.UserRole{Name: name, Role: role})
+	return a.changeUser(r, fsm.OpUserRole, fsm.UserRole{Name: name, Role: role})
 }
 
-// change commits a command about a user, and returns the user.
-func (a *userRoutes) change(r *http.Request, op fsm.Op, body any) (int, any, error) {
+// changeUser commits a command about a user, and returns the user.
+func (a *API) changeUser(r *http.Request, op fsm.Op, body any) (int, any, error) {
 	name := r.PathValue("name")
 	err := a.access.Opened(op)
 	if err == nil {
@@ -187,8 +180,8 @@ func (a *userRoutes) change(r *http.Request, op fsm.Op, body any) (int, any, err
 	return http.StatusOK, u, err
 }
 
-// delete removes a user and returns its last state.
-func (a *userRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
+// deleteUser removes a user and returns its last state.
+func (a *API) deleteUser(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
 	if err := a.access.Opened(fsm.OpUserDelete); err != nil {
 		return 0, nil, err
@@ -214,8 +207,8 @@ func managed(r *http.Request) (name string, err error) {
 type passwordRequest struct{ Password string }
 
 // checkVoter keeps root on an observer from becoming an admin. A voter holds the key of the API's CA anyway.
-func (a *userRoutes) checkVoter() error {
-	m, err := fsm.Find(a.records, (*fsm.View).Member, a.self)
+func (a *API) checkVoter() error {
+	m, err := fsm.Find(a.Store, (*fsm.View).Member, a.Self.ID)
 	if err == nil && m.Observer {
 		return model.Problemf(model.Forbidden,
 			"%s is an observer: set the password of admin on a voter, which `theseus status` names", m.Name)
@@ -223,7 +216,7 @@ func (a *userRoutes) checkVoter() error {
 	return err
 }
 
-func (a *userRoutes) changePassword(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) changePassword(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := managed(r)
 	if a.access.ResetsAdmin(r) {
 		err = a.checkVoter()
@@ -239,17 +232,17 @@ func (a *userRoutes) changePassword(_ http.Header, r *http.Request) (int, any, e
 	if err != nil {
 		return 0, nil, err
 	}
-	return a.change(r, fsm.OpUserPassword, fsm.UserPassword{Name: name, Password: hash})
+	return a.changeUser(r, fsm.OpUserPassword, fsm.UserPassword{Name: name, Password: hash})
 }
 
 // listTokens returns the unexpired tokens, soonest expiry first.
-func (a *userRoutes) listTokens(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) listTokens(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := managed(r)
 	if err != nil {
 		return 0, nil, err
 	}
 	all, now := []model.TokenInfo{}, time.Now().UTC().Format(time.RFC3339)
-	err = a.records.View(func(v *fsm.View) error {
+	err = a.Store.View(func(v *fsm.View) error {
 		u, err := v.User(name)
 		if err != nil {
 			return err
@@ -289,7 +282,7 @@ func revoked(r *http.Request) (name, id string, err error) {
 }
 
 // revokeToken revokes a token and all tokens created with it.
-func (a *userRoutes) revokeToken(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) revokeToken(_ http.Header, r *http.Request) (int, any, error) {
 	name, id, err := revoked(r)
 	if err != nil {
 		return 0, nil, err

@@ -21,9 +21,6 @@ func (e *UnreachableError) Error() string {
 }
 func (e *UnreachableError) Unwrap() error { return e.Cause }
 
-// Unreachable is a marker method, so that other packages can recognize the error without importing this one.
-func (*UnreachableError) Unreachable() {}
-
 // NotLeaderError reports that a leader-only request reached a member that is not the leader.
 type NotLeaderError struct {
 	Leader  string // the leader's ID, if known

@@ -118,13 +118,11 @@ func (d *daemon) open(ctx context.Context) error {
 	}
 	u := d.upgrader
 	d.api.SetReady(api.Deps{
-		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
-		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u}, Self: d.self, Contained: os.Getpid() == 1,
-		Support: d.collector(), Process: metricsSource{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
-		Restarts: restarts{u, d.jobs}, Hosts: u.Hosts, Estate: u.Hosts, Runs: u.Status, RunControl: u.Control, Roles: d.node,
-		Withholder: u.Hosts, Setup: u.Hosts, Patching: u.Hosts, Updates: u.Hosts, Steering: u.Hosts, Guards: u.Hosts,
-		Clients: u, DataDir: d.conf.DataDir,
-		Calls: u.Status,
+		Self: d.self, Store: d.store, Keys: u.Keys, Tail: d.tail, DataDir: d.conf.DataDir, ServiceRoot: d.conf.ServiceRoot,
+		Contained: os.Getpid() == 1, MetricsPublic: d.conf.MetricsPublic,
+		Process: d, Cluster: d.node, Upgrader: u, Status: u.Status, Control: u.Control, Uploads: u.Uploads,
+		Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Restarts: restarts{u, d.jobs}, Hosts: u.Hosts,
+		Backups: u.Backups, Jobs: d.jobs, Migrations: u.Migrations, Notifier: u.Notifier,
 	})
 	d.rewatch()
 	return d.inherited.Close()
@@ -321,11 +319,6 @@ func (d *daemon) openUpgrader(context.Context) error {
 	})
 	return nil
 }
-
-// services gives the API the adopted services.
-type services struct{ upgrader *upgrader.Upgrader }
-
-func (s services) List(ctx context.Context) ([]model.Service, error) { return s.upgrader.Services(ctx) }
 
 // Issues returns this process's warnings, except those about its binary.
 func (d *daemon) Issues() []string {

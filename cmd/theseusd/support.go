@@ -20,13 +20,8 @@ func (d *daemon) saveLog(context.Context) error {
 	return nil
 }
 
-// collector serves this member's log and its part of support bundles.
-func (d *daemon) collector() *api.Collector {
-	return api.NewCollector(api.SupportConfig{Self: d.self, Cluster: d.node, Records: d.store, Tail: d.tail,
-		Report: d.report, Secrets: d.secrets, ServiceRoot: d.conf.ServiceRoot})
-}
-
-func (d *daemon) report() api.MemberReport {
+// Report describes this member for a support bundle.
+func (d *daemon) Report() api.MemberReport {
 	raft := d.node.State()
 	r := api.MemberReport{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
 		Raft:   api.RaftState{Term: raft.Term, Last: raft.Last, Committed: raft.Committed, Applied: raft.Applied, Leader: raft.Leader},
@@ -42,8 +37,8 @@ func (d *daemon) report() api.MemberReport {
 	return r
 }
 
-// secrets returns the secrets in the configuration and in the files that it names.
-func (d *daemon) secrets() []string {
+// Secrets returns the secrets in the configuration and in the files that it names.
+func (d *daemon) Secrets() []string {
 	tokens := []string{d.conf.JoinToken}
 	for _, path := range []string{d.conf.JoinTokenFile, filepath.Join(d.conf.DataDir, adminPassword)} {
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() { // both files may have been deleted after the first start

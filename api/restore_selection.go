@@ -16,10 +16,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// The code in restore*.go prepares the restore of single profiles from a backup into a running
-// cluster: it verifies the backup, compares its profiles with the cluster's, and judges whether
-// both are in the same migration state.
-
 const (
 	restoreReadLimit = 4 << 30 // bytes of a backup, as for a full restore
 	// batchLimit caps the total size of the profiles in one restore, because they go into a single log
@@ -29,16 +25,16 @@ const (
 	historyLimit = 100
 )
 
-// RestoreSelection holds some profiles of a verified backup.
-type RestoreSelection struct {
+// restoreSelection holds some profiles of a verified backup.
+type restoreSelection struct {
 	contents model.BackupContents
 	profiles []model.Profile // sorted by name
 	history  []model.Upgrade
 	record   model.MigrationRecord // the zero value if the backup has none
 }
 
-// ReadRestore verifies a whole backup, and keeps the named profiles.
-func ReadRestore(backup io.Reader, names []string) (s RestoreSelection, err error) {
+// readRestore verifies a whole backup, and keeps the named profiles.
+func readRestore(backup io.Reader, names []string) (s restoreSelection, err error) {
 	missing, size := map[string]bool{}, 0
 	for _, name := range names {
 		missing[name] = true
@@ -83,7 +79,7 @@ func ReadRestore(backup io.Reader, names []string) (s RestoreSelection, err erro
 }
 
 // Plan returns what a restore would change in the records of v.
-func (s RestoreSelection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
+func (s restoreSelection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
 	plan.Backup = s.contents.Header
 	var names []string
 	for _, p := range s.profiles {
@@ -112,7 +108,7 @@ func (s RestoreSelection) Plan(v *fsm.View) (plan model.ProfileRestore, err erro
 }
 
 // Command returns the body of the log command that restores the profiles.
-func (s RestoreSelection) Command(forced bool) fsm.ProfilesRestore {
+func (s restoreSelection) Command(forced bool) fsm.ProfilesRestore {
 	return fsm.ProfilesRestore{Profiles: s.profiles, Made: s.contents.Header.Made, SHA256: s.contents.SHA256, Forced: forced}
 }
 

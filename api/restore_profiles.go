@@ -4,21 +4,12 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// profileRestoreRoutes restores single profiles into a running cluster.
-type profileRestoreRoutes struct {
-	backups   Backups
-	records   records
-	access    *access.Control
-	readIndex func(*http.Request) error
-}
-
-func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any, error) {
+func (a *API) restoreProfiles(_ http.Header, r *http.Request) (int, any, error) {
 	names := rest.QueryValues(r, "profile")
 	dryRun, err := rest.QuerySwitch(r, "dry-run")
 	if err != nil {
@@ -28,7 +19,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 	if err != nil {
 		return 0, nil, err
 	}
-	selection, err := a.read(r, names)
+	selection, err := a.requestedProfiles(r, names)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -38,10 +29,10 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 	if err := a.readIndex(r); err != nil { // catch up after the upload, which may take long
 		return 0, nil, err
 	}
-	if err := requireCommand(a.records, fsm.OpProfilesRestore, "restoring single profiles"); err != nil {
+	if err := requireCommand(a.Store, fsm.OpProfilesRestore, "restoring single profiles"); err != nil {
 		return 0, nil, err
 	}
-	plan, err := fsm.Read(a.records, selection.Plan)
+	plan, err := fsm.Read(a.Store, selection.Plan)
 	switch {
 	case err != nil || dryRun:
 		return http.StatusOK, plan, err
@@ -57,8 +48,8 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 	return http.StatusOK, plan, err
 }
 
-// read verifies the stored backup that the request names, or else the one in its body.
-func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s RestoreSelection, err error) {
+// requestedProfiles verifies the stored backup that the request names, or else the one in its body.
+func (a *API) requestedProfiles(r *http.Request, names []string) (s restoreSelection, err error) {
 	name, stored, err := rest.QueryValue(r, "backup")
 	switch {
 	case err != nil:
@@ -67,16 +58,16 @@ func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s RestoreS
 		return s, model.Problemf(model.Malformed, "expected either a backup as the body, or the name of a stored one in the query parameter backup")
 	case stored:
 		var file io.ReadCloser
-		if file, _, err = a.backups.Open(r.Context(), name); err != nil {
+		if file, _, err = a.Backups.Open(r.Context(), name); err != nil {
 			return s, err
 		}
 		defer file.Close()
-		return ReadRestore(file, names)
+		return readRestore(file, names)
 	}
 	body, err := openUpload(r)
 	if err != nil {
 		return s, err
 	}
-	s, err = ReadRestore(body, names)
+	s, err = readRestore(body, names)
 	return s, body.explain(err)
 }

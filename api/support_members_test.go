@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"log/slog"
 	"strings"
@@ -13,20 +12,23 @@ import (
 
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/logtail"
 )
-
-type unreadable struct{}
-
-func (unreadable) View(func(*fsm.View) error) error { return errors.New("the store is closed") }
 
 // logged returns the log response of a member that has logged these lines.
 func logged(t *testing.T, write func(*slog.Logger)) model.MemberLog {
 	tail := logtail.New(slog.NewTextHandler(io.Discard, nil))
 	write(slog.New(tail))
-	c := Collector{SupportConfig{Records: unreadable{}, Tail: tail, Secrets: func() []string { return nil }}}
-	answer, err := c.handleLog(t.Context(), []byte("{}"))
+	unreadable, err := store.Open(t.TempDir(), store.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := unreadable.Close(); err != nil {
+		t.Fatal(err)
+	}
+	a := &API{Deps: Deps{Store: unreadable, Tail: tail, Process: process{}}}
+	answer, err := a.handleLog(t.Context(), []byte("{}"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,10 +63,10 @@ func TestCollect_HangingAndPanickingParts(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
 		began, got := time.Now(), map[int]collected{}
-		for one := range collect(t.Context(), time.Minute, []BundlePart{
-			JSONPart("hangs", "", func(context.Context) (int, error) { <-release; return 0, nil }),
-			JSONPart("panics", "", func(context.Context) (int, error) { panic("boom") }),
-			JSONPart("works", "", func(context.Context) (int, error) { return 7, nil }),
+		for one := range collect(t.Context(), time.Minute, []bundlePart{
+			jsonPart("hangs", "", func(context.Context) (int, error) { <-release; return 0, nil }),
+			jsonPart("panics", "", func(context.Context) (int, error) { panic("boom") }),
+			jsonPart("works", "", func(context.Context) (int, error) { return 7, nil }),
 		}) {
 			got[one.index] = one
 		}
