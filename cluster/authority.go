@@ -3,11 +3,8 @@ package cluster
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
@@ -35,43 +32,20 @@ const (
 	retryDelay    = time.Second      // after a failure; also the minimum time between checks
 )
 
-// AuthorityConfig holds an Authority's dependencies.
-type AuthorityConfig struct {
-	Issuer
-	Raft    *consensus.Raft
-	Calls   *port.Calls
-	Router  *Router
-	Commits *Committer
-	Log     *slog.Logger
-}
-
-// Authority manages the API CAs on one member.
-type Authority struct{ AuthorityConfig }
-
-// NewAuthority returns an Authority and registers its call handlers.
-func NewAuthority(c AuthorityConfig) *Authority {
-	a := &Authority{c}
-	c.Calls.Handle(pathCertify, a.answerCertify)
-	c.Calls.Handle(pathChange, a.answerChange)
-	c.Calls.Handle(pathTaken, a.answerTaken)
-	c.Calls.Handle(pathCopies, a.answerCopies)
-	return a
-}
-
-// Run reconciles certificates and CAs whenever the records change, until ctx is done.
-func (a *Authority) Run(ctx context.Context) {
+// maintainCAs reconciles certificates and CAs whenever the records change, until ctx is done.
+func (n *Node) maintainCAs(ctx context.Context) {
 	for last, logged := "", ""; ctx.Err() == nil; {
-		changed, next := a.Store.Steered(), checkInterval
+		changed, next := n.Store.Steered(), checkInterval
 		text := ""
-		err := errors.Join(a.issue(false, a.voterSigner(ctx)), a.putKey(ctx), a.reconcile(ctx))
+		err := errors.Join(n.issueCertificates(false, n.voterSigner(ctx)), n.putKey(ctx), n.reconcileCAs(ctx))
 		if err != nil {
 			text = err.Error()
 		}
-		if done, failed := a.distrust(ctx); err != nil || failed != nil || !done {
+		if done, failed := n.distrust(ctx); err != nil || failed != nil || !done {
 			next = retryDelay
 		}
 		if text != "" && text == last && text != logged { // log an error only if it repeats: a single failure is normal until a joiner is recorded
-			a.Log.Warn("could not maintain the API certificates; retrying", "error", text)
+			n.Log.Warn("could not maintain the API certificates; retrying", "error", text)
 			logged = text
 		}
 		last = text
@@ -80,7 +54,7 @@ func (a *Authority) Run(ctx context.Context) {
 		case <-time.After(next):
 		case <-ctx.Done():
 		}
-		if !a.Keys.Serving() {
+		if !n.Keys.Serving() {
 			continue // skip the pause: clients are waiting for a certificate
 		}
 		sleep.For(ctx, retryDelay)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -19,19 +18,19 @@ type changeRequest struct {
 	Retire string `json:"retire"`
 }
 
-// Rotate creates a new API CA, which takes over when the current one is retired.
-func (a *Authority) Rotate(ctx context.Context) error {
-	return a.request(ctx, "asked for a new CA for the API", func(cas model.Authorities) (r changeRequest, err error) {
+// RotateCA creates a new API CA, which takes over when the current one is retired.
+func (n *Node) RotateCA(ctx context.Context) error {
+	return n.requestCAChange(ctx, "asked for a new CA for the API", func(cas model.Authorities) (r changeRequest, err error) {
 		r.After, err = pki.Fingerprint(cas.Newest().Cert)
 		return r, err
 	})
 }
 
-// Retire switches signing to the new CA. Clients that do not trust that CA can no longer connect. Retire
+// RetireCA switches signing to the new CA. Clients that do not trust that CA can no longer connect. RetireCA
 // waits briefly for the members to get certificates from the new CA, because joiners now reject certificates
 // from any other CA.
-func (a *Authority) Retire(ctx context.Context) error {
-	err := a.request(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
+func (n *Node) RetireCA(ctx context.Context) error {
+	err := n.requestCAChange(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
 		if cas.Next == nil {
 			return r, model.Problemf(model.Conflict, "retire the API CA: there is no next CA: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 		}
@@ -41,10 +40,10 @@ func (a *Authority) Retire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.Router.Limit())
+	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
 	defer cancel()
-	for again := time.Tick(retryDelay / 10); a.Commits.ReadIndex(ctx) == nil; {
-		if served, err := a.served(ctx); served || err != nil {
+	for again := time.Tick(retryDelay / 10); n.ReadIndex(ctx) == nil; {
+		if served, err := n.allServed(ctx); served || err != nil {
 			return nil
 		}
 		select {
@@ -55,11 +54,11 @@ func (a *Authority) Retire(ctx context.Context) error {
 	return nil // the CA is retired even if some members still use it; `theseus system ha ca` lists those members
 }
 
-func (a *Authority) request(ctx context.Context, what string, of func(model.Authorities) (changeRequest, error)) error {
-	if err := a.Commits.ReadIndex(ctx); err != nil {
+func (n *Node) requestCAChange(ctx context.Context, what string, of func(model.Authorities) (changeRequest, error)) error {
+	if err := n.ReadIndex(ctx); err != nil {
 		return err
 	}
-	s, err := a.readState()
+	s, err := n.readCAState()
 	if err != nil {
 		return err
 	}
@@ -70,32 +69,26 @@ func (a *Authority) request(ctx context.Context, what string, of func(model.Auth
 	if err != nil {
 		return err
 	}
-	if err := a.Commits.Note(ctx, model.AuditAdmin, what); err != nil {
+	if err := n.Note(ctx, model.AuditAdmin, what); err != nil {
 		return err
 	}
-	return a.Router.Through(ctx, "change the API CA", func(ctx context.Context, leader string) error {
-		return a.Calls.Call(ctx, leader, pathChange, r, nil)
-	})
+	return n.callLeader(ctx, "change the API CA", pathChange, r, nil)
 }
 
-func (a *Authority) answerChange(ctx context.Context, _ string, body []byte) (any, error) {
-	var r changeRequest
-	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "change the API CA: %w", err)
-	}
+func (n *Node) answerChange(ctx context.Context, _ string, r changeRequest) (any, error) {
 	for {
-		if !a.Raft.Leading() {
-			return nil, a.Raft.NotLeader()
+		if !n.raft.Leading() {
+			return nil, n.raft.NotLeader()
 		}
-		s, err := a.readState()
+		s, err := n.readCAState()
 		if err != nil {
 			return nil, err
 		}
-		cas, done, err := s.changed(r, a.Keys.Clock.Now())
+		cas, done, err := s.changed(r, n.Keys.Clock.Now())
 		if err != nil || done {
 			return struct{}{}, err
 		}
-		if err := a.put(ctx, cas); !errors.Is(err, fsm.ErrConflict) {
+		if err := n.putCAs(ctx, cas); !errors.Is(err, fsm.ErrConflict) {
 			return struct{}{}, err
 		}
 	}
@@ -140,17 +133,17 @@ func (s caState) promoteNext(now time.Time) (cas model.Authorities, err error) {
 	return cas, nil
 }
 
-// Settle waits briefly for the leader to create a new CA. It waits only if there is a single CA and a removed
-// member has that CA's key. The leader creates the new CA whether or not Settle is called.
-func (a *Authority) Settle(ctx context.Context) {
+// awaitNewCA waits briefly for the leader to create a new CA. It waits only if there is a single CA and a removed
+// member has that CA's key. The leader creates the new CA whether or not awaitNewCA is called.
+func (n *Node) awaitNewCA(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, HoldLimit)
 	defer cancel()
 	for {
-		changed := a.Store.Changed()
-		if a.Commits.ReadIndex(ctx) != nil {
+		changed := n.Store.Changed()
+		if n.ReadIndex(ctx) != nil {
 			return
 		}
-		if s, err := a.readState(); err != nil || s.cas.Number == 0 || s.cas.Next != nil || !s.exposed(s.cas.Current) {
+		if s, err := n.readCAState(); err != nil || s.cas.Number == 0 || s.cas.Next != nil || !s.exposed(s.cas.Current) {
 			return
 		}
 		select {

@@ -11,19 +11,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
-
-// Issuer issues the certificates that a member can get without contacting other members.
-type Issuer struct {
-	Store *store.Store
-	Keys  *pki.Keys
-	Self  model.Member
-	Hosts []string // names and addresses for the API certificate
-}
 
 // remoteSigner requests an API certificate from another member.
 type remoteSigner func(pki.ServerRequest) (certified, error)
@@ -34,26 +24,28 @@ type certified struct {
 	CA          []byte `json:"ca"`
 }
 
-// Complete issues missing or mismatched certificates at startup. It renews nothing: renewal waits until the
+// completeCertificates issues missing or mismatched certificates at startup. It renews nothing: renewal waits until the
 // clock has been compared with the other members'.
-func (i Issuer) Complete() error { return i.issue(false, nil) }
+func (c Config) completeCertificates() error { return c.issueCertificates(false, nil) }
 
-// Renew issues certificates that are missing, mismatched or due for renewal.
-func (a *Authority) Renew(ctx context.Context) error { return a.issue(true, a.voterSigner(ctx)) }
+// renewCertificates issues certificates that are missing, mismatched or due for renewal.
+func (n *Node) renewCertificates(ctx context.Context) error {
+	return n.issueCertificates(true, n.voterSigner(ctx))
+}
 
-func (i Issuer) issue(renew bool, others remoteSigner) error {
+func (c Config) issueCertificates(renew bool, others remoteSigner) error {
 	var record model.Cluster
 	var cas model.Authorities
-	hosts := i.Hosts
-	err := i.Store.View(func(v *fsm.View) (err error) {
+	hosts := c.Hosts
+	err := c.Store.View(func(v *fsm.View) (err error) {
 		if record, err = v.Cluster(); err != nil || record.CAKey != nil {
 			return err
 		}
 		if cas, err = fsm.Authorities(v); err != nil {
 			return err
 		}
-		if copyOf(cas.Current, i.Self.ID, i.Keys.MemberKey()) == nil {
-			hosts, err = unclaimed(v, i.Self, hosts)
+		if copyOf(cas.Current, c.Self.ID, c.Keys.MemberKey()) == nil {
+			hosts, err = unclaimed(v, c.Self, hosts)
 		}
 		return err
 	})
@@ -63,20 +55,20 @@ func (i Issuer) issue(renew bool, others remoteSigner) error {
 	case err != nil:
 		return err
 	case record.CAKey != nil && renew:
-		return i.Keys.Renew(record, i.Self, i.Hosts, i.Keys.Clock.Now())
+		return c.Keys.Renew(record, c.Self, c.Hosts, c.Keys.Clock.Now())
 	case record.CAKey != nil:
-		return i.Keys.Complete(record, i.Self, i.Hosts)
+		return c.Keys.Complete(record, c.Self, c.Hosts)
 	case cas.Number == 0: // in a new cluster, the CAs are committed just after the cluster record
 		return nil
 	}
-	if err := i.Keys.Trust(i.Self.ID, cas.Trusted()); err != nil {
+	if err := c.Keys.Trust(c.Self.ID, cas.Trusted()); err != nil {
 		return err
 	}
-	want, err := i.Keys.Wanted(cas.Current.Cert, i.Self.Name, hosts, renew)
+	want, err := c.Keys.Wanted(cas.Current.Cert, c.Self.Name, hosts, renew)
 	if err != nil || want == nil {
 		return err
 	}
-	got, err := i.certify(cas.Current, *want)
+	got, err := c.certify(cas.Current, *want)
 	if errors.Is(err, errNoCopy) {
 		if others == nil {
 			return nil
@@ -86,29 +78,29 @@ func (i Issuer) issue(renew bool, others remoteSigner) error {
 	if err != nil {
 		return err
 	}
-	return i.Keys.Serve(got.CA, got.Certificate)
+	return c.Keys.Serve(got.CA, got.Certificate)
 }
 
-// Found returns the commands to commit after the cluster record when a cluster is created. They record this
+// foundingCommands returns the commands to commit after the cluster record when a cluster is created. They record this
 // member's public key and a new API CA, whose private key only this member has.
-func (i Issuer) Found(cluster string) ([]fsm.Command, error) {
+func (c Config) foundingCommands(cluster string) ([]fsm.Command, error) {
 	cert, key, err := pki.NewCA(cluster)
 	if err != nil {
 		return nil, err
 	}
-	if err := i.Keys.Begin(i.Self.ID); err != nil {
+	if err := c.Keys.Begin(c.Self.ID); err != nil {
 		return nil, err
 	}
-	own := i.Keys.MemberKey()
+	own := c.Keys.MemberKey()
 	sealed, err := pki.Seal(cert, key, own)
 	if err != nil {
 		return nil, err
 	}
 	return []fsm.Command{
 		fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: model.Enrolment{
-			ID: i.Self.ID, Name: i.Self.Name, Raft: i.Self.Raft, Incarnation: i.Self.Incarnation, Key: own}}),
+			ID: c.Self.ID, Name: c.Self.Name, Raft: c.Self.Raft, Incarnation: c.Self.Incarnation, Key: own}}),
 		fsm.New(fsm.OpAuthorityPut, fsm.AuthorityPut{Authorities: model.Authorities{Number: 1, Current: model.Authority{
-			Cert: cert, Since: time.Now().UTC().Format(time.RFC3339), Copies: []model.KeyCopy{{Member: i.Self.ID, Key: own, Sealed: sealed}}}}}),
+			Cert: cert, Since: time.Now().UTC().Format(time.RFC3339), Copies: []model.KeyCopy{{Member: c.Self.ID, Key: own, Sealed: sealed}}}}}),
 	}, nil
 }
 
@@ -124,48 +116,48 @@ func copyOf(a model.Authority, id, key string) []byte {
 	return nil
 }
 
-// Open decrypts this member's copy of a CA's private key.
-func (i Issuer) Open(a model.Authority) ([]byte, error) {
-	sealed := copyOf(a, i.Self.ID, i.Keys.MemberKey())
+// openCAKey decrypts this member's copy of a CA's private key.
+func (c Config) openCAKey(a model.Authority) ([]byte, error) {
+	sealed := copyOf(a, c.Self.ID, c.Keys.MemberKey())
 	if sealed == nil {
 		return nil, errNoCopy
 	}
-	return i.Keys.Unseal(a.Cert, sealed)
+	return c.Keys.Unseal(a.Cert, sealed)
 }
 
-// Purposed creates a key with a certificate from the API CA that names a single purpose, given as a URI. Only
-// voters can create such a key.
-func (i Issuer) Purposed(purpose string) (key crypto.Signer, chain []*x509.Certificate, err error) {
-	cas, err := fsm.Read(i.Store, fsm.Authorities)
+// Purposed creates a key with a certificate from the API CA that names a single purpose, given as a URI. Anyone
+// with the CA certificate can verify the key's signatures. Only voters can create such a key.
+func (n *Node) Purposed(purpose string) (key crypto.Signer, chain []*x509.Certificate, err error) {
+	cas, err := fsm.Read(n.Store, fsm.Authorities)
 	if err != nil {
 		return nil, nil, err
 	}
-	ca, err := i.Open(cas.Current)
+	ca, err := n.openCAKey(cas.Current)
 	if err != nil {
 		return nil, nil, err
 	}
-	return pki.Purposed(cas.Current.Cert, ca, purpose, i.Keys.Clock.Now())
+	return pki.Purposed(cas.Current.Cert, ca, purpose, n.Keys.Clock.Now())
 }
 
-func (i Issuer) certify(a model.Authority, r pki.ServerRequest) (certified, error) {
-	key, err := i.Open(a)
+func (c Config) certify(a model.Authority, r pki.ServerRequest) (certified, error) {
+	key, err := c.openCAKey(a)
 	if err != nil {
 		return certified{}, err
 	}
-	cert, err := pki.Certify(a.Cert, key, r, i.Keys.Clock.Now())
+	cert, err := pki.Certify(a.Cert, key, r, c.Keys.Clock.Now())
 	return certified{Certificate: cert, CA: a.Cert}, err
 }
 
 // voterSigner returns a remoteSigner that tries each of the other voters in turn.
-func (a *Authority) voterSigner(ctx context.Context) remoteSigner {
+func (n *Node) voterSigner(ctx context.Context) remoteSigner {
 	return func(r pki.ServerRequest) (got certified, err error) {
 		err = errNoCopy
-		for _, s := range a.Raft.Servers() {
-			if !s.Voter || s.ID == a.Self.ID {
+		for _, s := range n.raft.Servers() {
+			if !s.Voter || s.ID == n.Self.ID {
 				continue
 			}
 			limited, cancel := context.WithTimeout(ctx, pki.HandshakeLimit)
-			err = a.Calls.Call(limited, s.ID, pathCertify, r, &got)
+			err = n.calls.Call(limited, s.ID, pathCertify, r, &got)
 			cancel()
 			if err == nil {
 				return got, nil
@@ -177,17 +169,13 @@ func (a *Authority) voterSigner(ctx context.Context) remoteSigner {
 
 // answerCertify signs an API certificate for the caller. It refuses a request that includes another
 // member's host name.
-func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (any, error) {
-	var r pki.ServerRequest
-	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "sign an API certificate: %w", err)
-	}
+func (n *Node) answerCertify(_ context.Context, peer string, r pki.ServerRequest) (any, error) {
 	requested, err := r.Hosts()
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "sign an API certificate: %w", err)
 	}
 	var cas model.Authorities
-	err = a.Store.View(func(v *fsm.View) error {
+	err = n.Store.View(func(v *fsm.View) error {
 		m, err := v.Member(peer)
 		if err != nil {
 			return model.Problemf(model.Unavailable, "sign an API certificate: member %s is not in this member's records yet", peer)
@@ -205,7 +193,7 @@ func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (
 	if err != nil {
 		return nil, err
 	}
-	return a.certify(cas.Current, r)
+	return n.certify(cas.Current, r)
 }
 
 // unclaimed returns the host names that belong to m or to no member.

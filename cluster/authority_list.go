@@ -17,16 +17,16 @@ type installed struct {
 	Trusted []string `json:"trusted"` // the CAs in its tls/ca.pem
 }
 
-func (a *Authority) answerTaken(context.Context, string, []byte) (any, error) {
-	signed, trusted := a.Keys.CAs()
+func (n *Node) answerTaken(context.Context, string, []byte) (any, error) {
+	signed, trusted := n.Keys.CAs()
 	return installed{Signed: signed, Trusted: trusted}, nil
 }
 
-// List returns the current API CA, followed by the next one if there is one.
-func (a *Authority) List(ctx context.Context) ([]model.CA, error) {
+// CAs returns the current API CA, followed by the next one if there is one.
+func (n *Node) CAs(ctx context.Context) ([]model.CA, error) {
 	var members []model.Member
 	var cas model.Authorities
-	err := a.Store.View(func(v *fsm.View) (err error) {
+	err := n.Store.View(func(v *fsm.View) (err error) {
 		if members, err = v.Members(); err != nil {
 			return err
 		}
@@ -40,18 +40,18 @@ func (a *Authority) List(ctx context.Context) ([]model.CA, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := a.installed(ctx, members)
+	at := n.installedCAs(ctx, members)
 	current, err := describeCA(cas.Current, "current", members, func(id, ca string) bool { return at[id].Signed == ca })
 	if err != nil || cas.Next == nil {
 		return []model.CA{current}, err
 	}
 	next, err := describeCA(*cas.Next, "next", members, func(id, ca string) bool { return slices.Contains(at[id].Trusted, ca) })
-	next.Exposed = caState{servers: a.Raft.Servers()}.exposed(*cas.Next)
+	next.Exposed = caState{servers: n.raft.Servers()}.exposed(*cas.Next)
 	return []model.CA{current, next}, err
 }
 
-// installed queries all members in parallel. Members that do not answer are omitted.
-func (a *Authority) installed(ctx context.Context, members []model.Member) map[string]installed {
+// installedCAs queries all members in parallel. Members that do not answer are omitted.
+func (n *Node) installedCAs(ctx context.Context, members []model.Member) map[string]installed {
 	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit)
 	defer cancel()
 	var mu sync.Mutex
@@ -60,7 +60,7 @@ func (a *Authority) installed(ctx context.Context, members []model.Member) map[s
 	for _, m := range members {
 		wg.Go(func() {
 			var its installed
-			if err := a.Calls.Call(ctx, m.ID, pathTaken, struct{}{}, &its); err != nil {
+			if err := n.calls.Call(ctx, m.ID, pathTaken, struct{}{}, &its); err != nil {
 				return
 			}
 			mu.Lock()
@@ -91,8 +91,8 @@ func describeCA(a model.Authority, state string, members []model.Member, has fun
 
 // distrust removes retired CAs from this member's tls/ca.pem once no member's API certificate needs them.
 // done means that no retired CA is left in the file.
-func (a *Authority) distrust(ctx context.Context) (done bool, err error) {
-	cas, err := fsm.Read(a.Store, fsm.Authorities)
+func (n *Node) distrust(ctx context.Context) (done bool, err error) {
+	cas, err := fsm.Read(n.Store, fsm.Authorities)
 	if err != nil || cas.Number == 0 {
 		return err == nil, err
 	}
@@ -100,20 +100,20 @@ func (a *Authority) distrust(ctx context.Context) (done bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if _, trusted := a.Keys.CAs(); len(trusted) <= len(wanted) {
+	if _, trusted := n.Keys.CAs(); len(trusted) <= len(wanted) {
 		return true, nil
 	}
-	if served, err := a.served(ctx); err != nil || !served {
+	if served, err := n.allServed(ctx); err != nil || !served {
 		return false, err
 	}
-	return true, a.Keys.Distrust(cas.Trusted())
+	return true, n.Keys.Distrust(cas.Trusted())
 }
 
-// served reports whether every reachable member has an API certificate from the current CA.
-func (a *Authority) served(ctx context.Context) (bool, error) {
+// allServed reports whether every reachable member has an API certificate from the current CA.
+func (n *Node) allServed(ctx context.Context) (bool, error) {
 	var members []model.Member
 	var cas model.Authorities
-	err := a.Store.View(func(v *fsm.View) (err error) {
+	err := n.Store.View(func(v *fsm.View) (err error) {
 		if cas, err = fsm.Authorities(v); err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func (a *Authority) served(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, its := range a.installed(ctx, members) {
+	for _, its := range n.installedCAs(ctx, members) {
 		if its.Signed != current {
 			return false, nil
 		}

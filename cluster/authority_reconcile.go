@@ -10,7 +10,6 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -23,9 +22,9 @@ type caState struct {
 	keys    map[string]string // the public keys of servers, by id
 }
 
-func (a *Authority) readState() (s caState, err error) {
-	s.servers, s.keys = a.Raft.Servers(), map[string]string{}
-	err = a.Store.View(func(v *fsm.View) (err error) {
+func (n *Node) readCAState() (s caState, err error) {
+	s.servers, s.keys = n.raft.Servers(), map[string]string{}
+	err = n.Store.View(func(v *fsm.View) (err error) {
 		if s.cluster, err = v.Cluster(); err != nil {
 			return err
 		}
@@ -42,35 +41,35 @@ func (a *Authority) readState() (s caState, err error) {
 	return s, err
 }
 
-// reconcile commits the next needed change to the CAs, if this member is the leader.
-func (a *Authority) reconcile(ctx context.Context) error {
-	if !a.Raft.Leading() {
+// reconcileCAs commits the next needed change to the CAs, if this member is the leader.
+func (n *Node) reconcileCAs(ctx context.Context) error {
+	if !n.raft.Leading() {
 		return nil
 	}
-	s, err := a.readState()
+	s, err := n.readCAState()
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil
 	}
 	if err != nil || fsm.Gate(fsm.OpAuthorityPut, s.cluster) != nil {
 		return err
 	}
-	cas, why, err := a.desired(ctx, s)
+	cas, why, err := n.desiredCAs(ctx, s)
 	if err != nil || why == "" {
 		return err
 	}
-	err = a.put(ctx, cas)
+	err = n.putCAs(ctx, cas)
 	if errors.Is(err, fsm.ErrConflict) { // a concurrent change was committed first; the next check retries if needed
 		return nil
 	}
 	if err == nil {
-		a.Log.Info("changed the API CAs", "reason", why)
+		n.Log.Info("changed the API CAs", "reason", why)
 	}
 	return err
 }
 
-// desired returns the CAs after the next needed change, and its reason. An empty reason means no change.
-func (a *Authority) desired(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
-	now := a.Keys.Clock.Now()
+// desiredCAs returns the CAs after the next needed change, and its reason. An empty reason means no change.
+func (n *Node) desiredCAs(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
+	now := n.Keys.Clock.Now()
 	switch {
 	case s.cluster.CAKey != nil:
 		if slices.ContainsFunc(s.servers, func(m consensus.Server) bool { return s.keys[m.ID] == "" }) {
@@ -86,13 +85,13 @@ func (a *Authority) desired(ctx context.Context, s caState) (cas model.Authoriti
 		cas, err = s.promoteNext(now)
 		return cas, why, err
 	case s.cas.Next != nil: // clients may already trust the next CA, so only an operator may replace it
-		return a.shared(ctx, s)
+		return n.sharedCAs(ctx, s)
 	case s.exposed(s.cas.Current):
 		cas, why = s.cas, "a removed voter had the old CA's key: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 	case pki.Ageing(s.cas.Current.Cert, now):
 		cas, why = s.cas, "the current CA has used two thirds of its lifetime: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 	default:
-		return a.shared(ctx, s)
+		return n.sharedCAs(ctx, s)
 	}
 	cas.Next, err = s.newCA(now)
 	return cas, why, err
@@ -145,14 +144,14 @@ func (s caState) exposed(a model.Authority) bool {
 	})
 }
 
-// shared returns the CAs with key copies added for the voters that have none.
-func (a *Authority) shared(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
+// sharedCAs returns the CAs with key copies added for the voters that have none.
+func (n *Node) sharedCAs(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
 	cas = s.cas
 	for _, one := range []*model.Authority{&cas.Current, cas.Next} {
 		if one == nil || len(s.votersWithoutKey(*one)) == 0 {
 			continue
 		}
-		if one.Copies, err = a.copies(ctx, s, *one); err != nil {
+		if one.Copies, err = n.keyCopies(ctx, s, *one); err != nil {
 			return cas, "", err
 		}
 		why = "a voter had no copy of the key"
@@ -160,40 +159,40 @@ func (a *Authority) shared(ctx context.Context, s caState) (cas model.Authoritie
 	return cas, why, nil
 }
 
-// Entrust gives a future voter a copy of the CA keys, so that it can still sign if all other voters are lost.
+// entrust gives a future voter a copy of the CA keys, so that it can still sign if all other voters are lost.
 // It runs on the leader and is idempotent.
-func (a *Authority) Entrust(ctx context.Context, id string) error {
+func (n *Node) entrust(ctx context.Context, id string) error {
 	for {
-		s, err := a.readState()
+		s, err := n.readCAState()
 		if err != nil || s.cas.Number == 0 {
 			return err
 		}
 		for i, m := range s.servers {
 			s.servers[i].Voter = m.Voter || m.ID == id
 		}
-		cas, why, err := a.shared(ctx, s)
+		cas, why, err := n.sharedCAs(ctx, s)
 		if err != nil || why == "" {
 			return err
 		}
-		if err := a.put(ctx, cas); !errors.Is(err, fsm.ErrConflict) {
+		if err := n.putCAs(ctx, cas); !errors.Is(err, fsm.ErrConflict) {
 			return err
 		}
 	}
 }
 
-// copies returns a copy of a CA's key for each voter. A leader that was elected before it got its own copy
+// keyCopies returns a copy of a CA's key for each voter. A leader that was elected before it got its own copy
 // asks a member that has one.
-func (a *Authority) copies(ctx context.Context, s caState, of model.Authority) (all []model.KeyCopy, err error) {
-	key, err := a.Open(of)
+func (n *Node) keyCopies(ctx context.Context, s caState, of model.Authority) (all []model.KeyCopy, err error) {
+	key, err := n.openCAKey(of)
 	if err == nil {
 		return s.seal(of, key)
 	}
 	for _, m := range s.servers {
-		if m.ID == a.Self.ID || copyOf(of, m.ID, s.keys[m.ID]) == nil {
+		if m.ID == n.Self.ID || copyOf(of, m.ID, s.keys[m.ID]) == nil {
 			continue
 		}
 		limited, cancel := context.WithTimeout(ctx, pki.HandshakeLimit)
-		err = a.Calls.Call(limited, m.ID, pathCopies, copiesRequest{CA: of.Cert}, &all)
+		err = n.calls.Call(limited, m.ID, pathCopies, copiesRequest{CA: of.Cert}, &all)
 		cancel()
 		if err == nil {
 			return all, nil
@@ -208,12 +207,8 @@ type copiesRequest struct {
 	CA []byte `json:"ca"`
 }
 
-func (a *Authority) answerCopies(_ context.Context, _ string, body []byte) (any, error) {
-	var r copiesRequest
-	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "share the API CA's key: %w", err)
-	}
-	s, err := a.readState()
+func (n *Node) answerCopies(_ context.Context, _ string, r copiesRequest) (any, error) {
+	s, err := n.readCAState()
 	if err != nil {
 		return nil, err
 	}
@@ -224,17 +219,17 @@ func (a *Authority) answerCopies(_ context.Context, _ string, body []byte) (any,
 	if !bytes.Equal(of.Cert, r.CA) {
 		return nil, model.Problemf(model.Unavailable, "share the API CA's key: the CA is not in this member's records")
 	}
-	key, err := a.Open(of)
+	key, err := n.openCAKey(of)
 	if err != nil {
 		return nil, err
 	}
 	return s.seal(of, key)
 }
 
-// put commits cas. It fails with a conflict if the CAs have changed since they were read.
-func (a *Authority) put(ctx context.Context, cas model.Authorities) error {
+// putCAs commits cas. It fails with a conflict if the CAs have changed since they were read.
+func (n *Node) putCAs(ctx context.Context, cas model.Authorities) error {
 	cas.Number++
-	answer, err := a.Commits.Propose(ctx, fsm.New(fsm.OpAuthorityPut, fsm.AuthorityPut{Authorities: cas}))
+	answer, err := n.Propose(ctx, fsm.New(fsm.OpAuthorityPut, fsm.AuthorityPut{Authorities: cas}))
 	if err = errors.Join(err, answer.Err()); err != nil {
 		return fmt.Errorf("change the API CAs: %w", err)
 	}

@@ -51,7 +51,7 @@ func TestCAKey_NeverStoredInPlaintext(t *testing.T) {
 	h := newCluster(t, 2)
 	observer := h.observe("watcher")
 	h.awaitKeyCopies(2)
-	key, err := h.members[1].node.cas.Open(h.cas().Current)
+	key, err := h.members[1].node.openCAKey(h.cas().Current)
 	must(t, err)
 
 	for _, m := range h.members {
@@ -59,7 +59,7 @@ func TestCAKey_NeverStoredInPlaintext(t *testing.T) {
 			t.Errorf("%s has the plaintext key in %s", m.self.Name, where)
 		}
 	}
-	if _, err := observer.node.cas.Open(h.cas().Current); err == nil {
+	if _, err := observer.node.openCAKey(h.cas().Current); err == nil {
 		t.Error("an observer can decrypt the key")
 	}
 
@@ -172,11 +172,11 @@ func TestRemove_VoterTriggersNewCA(t *testing.T) {
 
 	h.awaitNext()
 	next := *h.cas().Next
-	if _, err := out.node.cas.Open(next); err == nil || len(next.Copies) != 2 {
+	if _, err := out.node.openCAKey(next); err == nil || len(next.Copies) != 2 {
 		t.Errorf("the removed member can read the new key; there are %d copies", len(next.Copies))
 	}
 	for _, m := range h.members[:2] {
-		if _, err := m.node.cas.Open(next); err != nil {
+		if _, err := m.node.openCAKey(next); err != nil {
 			t.Errorf("%s: %v", m.self.Name, err)
 		}
 	}
@@ -203,7 +203,7 @@ func TestNextCA_KeptAfterVoterRemoval(t *testing.T) {
 	}
 	must(t, n.RotateCA(h.ctx()))
 	h.awaitNext(given)
-	if _, err := out.node.cas.Open(*h.cas().Next); err == nil {
+	if _, err := out.node.openCAKey(*h.cas().Next); err == nil {
 		t.Error("the removed member can read the replacement CA's key")
 	}
 	must(t, n.RetireCA(h.ctx()))
@@ -228,7 +228,7 @@ func TestCA_RotatedAfterLevelUpgrade(t *testing.T) {
 	after := h.awaitNext()
 	h.awaitTrust(true, before)
 	h.awaitTrust(true, after)
-	if key, err := h.members[1].node.cas.Open(*h.cas().Next); err != nil || bytes.Equal(key, record.CAKey) {
+	if key, err := h.members[1].node.openCAKey(*h.cas().Next); err != nil || bytes.Equal(key, record.CAKey) {
 		t.Errorf("the new CA reuses the old key (error %v)", err)
 	}
 	h.join("n4")
@@ -298,7 +298,7 @@ func TestCAKey_LeaderFetchesMissingCopy(t *testing.T) {
 	h := newCluster(t, 2)
 	h.awaitKeyCopies(2)
 	leader, cas := h.leader(), h.cas()
-	key, err := leader.node.cas.Open(cas.Current)
+	key, err := leader.node.openCAKey(cas.Current)
 	must(t, err)
 	cas.Number++
 	cas.Current.Copies = slices.DeleteFunc(cas.Current.Copies, func(c model.KeyCopy) bool { return c.Member == leader.self.ID })
@@ -307,7 +307,7 @@ func TestCAKey_LeaderFetchesMissingCopy(t *testing.T) {
 
 	h.sameRecords()
 	h.awaitKeyCopies(2)
-	if again, err := leader.node.cas.Open(h.cas().Current); err != nil || !bytes.Equal(again, key) {
+	if again, err := leader.node.openCAKey(h.cas().Current); err != nil || !bytes.Equal(again, key) {
 		t.Errorf("the leader got a different key (error %v)", err)
 	}
 }

@@ -4,20 +4,16 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/text/natural"
-	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -26,67 +22,49 @@ import (
 // valid to them. While a majority agrees on a different time, the member uses that time, but only for
 // certificates and for checking proposals. It never sets the system clock.
 
-const (
-	limit = 10 * time.Second // for reading the other members' clocks
-	path  = "/ping"          // any path works: only the Date header is used
-)
+const clockLimit = 10 * time.Second // for reading the other members' clocks
 
-// ClockConfig holds a ClockWatch's dependencies.
-type ClockConfig struct {
-	Keys  *pki.Keys
-	Raft  *consensus.Raft
-	Store *store.Store
-	Self  string // the id of this member
-	Log   *slog.Logger
-}
-
-// ClockWatch compares the clock of one member with those of the others.
-type ClockWatch struct {
-	ClockConfig
-	issue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
-}
-
-// Check compares the local clock with those of the voters and a few observers. If the local clock is wrong, Issues
+// checkClock compares the local clock with those of the voters and a few observers. If the local clock is wrong, Issues
 // reports the problem from then on.
-func (w *ClockWatch) Check(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func (n *Node) checkClock(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, clockLimit)
 	defer cancel()
-	own, began := w.Keys.Clock.Own(), time.Now()
-	others := PanelOf(w.Raft.Servers(), w.Self)
-	readings := w.readClocks(ctx, others)
+	own, began := n.Keys.Clock.Own(), time.Now()
+	others := PanelOf(n.raft.Servers(), n.Self.ID)
+	readings := n.readClocks(ctx, others)
 	issue, group := "", agreed(readings, len(others)+1)
 	switch {
-	case group == nil && (len(readings) == 0 || w.Keys.Clock.Following()):
+	case group == nil && (len(readings) == 0 || n.Keys.Clock.Following()):
 		return // too few answers to decide
 	case group == nil:
 		issue = disagreement(readings)
 	case withSelf(group):
-		w.Keys.Clock.Follow(time.Time{})
+		n.Keys.Clock.Follow(time.Time{})
 	default:
 		ahead := group[len(group)/2].ahead
-		w.Keys.Clock.Follow(own.Add(time.Since(began)).Add(ahead))
+		n.Keys.Clock.Follow(own.Add(time.Since(began)).Add(ahead))
 		issue = fmt.Sprintf("its clock is %s: set it, and run a time service (chrony, systemd-timesyncd); until then its certificates use the time of the other members", describeSkew(-ahead, group))
 	}
-	if before := w.issue.Swap(&issue); issue != "" && (before == nil || *before != issue) {
-		w.Log.Warn("clock skew between members", "found", issue)
+	if before := n.clockIssue.Swap(&issue); issue != "" && (before == nil || *before != issue) {
+		n.Log.Warn("clock skew between members", "found", issue)
 	}
 }
 
-// Issues returns the clock problem found by Check, if any.
-func (w *ClockWatch) Issues() []string {
-	if issue := w.issue.Load(); issue != nil && *issue != "" {
+// Issues returns the clock problem found by checkClock, if any.
+func (n *Node) Issues() []string {
+	if issue := n.clockIssue.Load(); issue != nil && *issue != "" {
 		return []string{*issue}
 	}
 	return nil
 }
 
-func (w *ClockWatch) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
+func (n *Node) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
 	var mu sync.Mutex // guards all
 	var wg sync.WaitGroup
-	names := w.memberNames()
+	names := n.memberNames()
 	for _, s := range others {
 		wg.Go(func() {
-			ahead, err := w.readClock(ctx, s.ID, s.Address)
+			ahead, err := n.readClock(ctx, s.ID, s.Address)
 			if err != nil {
 				return // skip a member that is down or refuses the connection
 			}
@@ -101,26 +79,26 @@ func (w *ClockWatch) readClocks(ctx context.Context, others []consensus.Server) 
 }
 
 // memberNames returns the names of the recorded members, by ID.
-func (w *ClockWatch) memberNames() map[string]string {
+func (n *Node) memberNames() map[string]string {
 	names := map[string]string{}
-	members, err := fsm.Read(w.Store, (*fsm.View).Members)
+	members, err := fsm.Read(n.Store, (*fsm.View).Members)
 	for _, m := range members {
 		names[m.ID] = m.Name
 	}
 	if err != nil {
-		w.Log.Debug("could not read the names of the members", "error", err)
+		n.Log.Debug("could not read the names of the members", "error", err)
 	}
 	return names
 }
 
 // readClock returns a member's clock offset, using the Date header of its response. The local clock may be
 // wrong, so the member's certificate is verified as of the middle of its validity period.
-func (w *ClockWatch) readClock(ctx context.Context, id, address string) (ahead time.Duration, err error) {
+func (n *Node) readClock(ctx context.Context, id, address string) (ahead time.Duration, err error) {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return w.Keys.DialAt(ctx, address, port.ProtocolCall, id, func(c *x509.Certificate) time.Time { return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 2) })
+		return n.Keys.DialAt(ctx, address, port.ProtocolCall, id, func(c *x509.Certificate) time.Time { return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 2) })
 	}
 	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+id+path, strings.NewReader("{}"))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+id+PathPing, strings.NewReader("{}")) // any path has a Date header
 	if err != nil {
 		return 0, err
 	}
@@ -130,5 +108,5 @@ func (w *ClockWatch) readClock(ctx context.Context, id, address string) (ahead t
 	}
 	defer answer.Body.Close()
 	theirs, err := http.ParseTime(answer.Header.Get("Date"))
-	return theirs.Sub(w.Keys.Clock.Own()), err
+	return theirs.Sub(n.Keys.Clock.Own()), err
 }

@@ -25,8 +25,8 @@ func TestClock_FollowsMajority(t *testing.T) {
 		m.ahead = ahead
 		m.start(Config{})
 
-		m.node.clock.Check(h.ctx())
-		must(t, m.node.cas.Renew(h.ctx()))
+		m.node.checkClock(h.ctx())
+		must(t, m.node.renewCertificates(h.ctx()))
 
 		m.write("through " + ahead.String())
 		if now := certificate(t, m.keys, "member").Leaf.NotAfter; !now.Equal(until) {
@@ -39,14 +39,14 @@ func TestClock_FollowsMajority(t *testing.T) {
 		if issues := strings.Join(m.node.Issues(), "\n"); !strings.Contains(issues, where) {
 			t.Errorf("%s ahead: its issues are %q", ahead, issues)
 		}
-		h.members[0].node.clock.Check(h.ctx())
+		h.members[0].node.checkClock(h.ctx())
 		if issues := h.members[0].node.Issues(); len(issues) > 0 {
 			t.Errorf("%s ahead: a member with a correct clock reports %q", ahead, issues)
 		}
 
 		m.keys.Clock.Wall = nil // the clock is corrected
 		m.write("again, through " + ahead.String())
-		m.node.clock.Check(h.ctx())
+		m.node.checkClock(h.ctx())
 		if issues := m.node.Issues(); len(issues) > 0 {
 			t.Errorf("issues after correcting the clock: %q", issues)
 		}
@@ -63,7 +63,7 @@ func TestRenew_BeforeExpiryAlert(t *testing.T) {
 		m.stop()
 		m.ahead = 80 * day
 		m.start(Config{})
-		must(t, m.node.cas.Renew(h.ctx()))
+		must(t, m.node.renewCertificates(h.ctx()))
 
 		ends := m.keys.Ends()
 		for what, at := range ends {

@@ -180,13 +180,13 @@ func TestConfirm_StaleTerm(t *testing.T) {
 	h := newCluster(t, 3)
 	leader := h.leader().node
 	term, _ := leader.raft.LeadingTerm()
-	must(t, leader.health.Confirm(h.ctx(), term))
+	must(t, leader.confirmTerm(h.ctx(), term))
 	var moved *port.NotLeaderError
-	if err := leader.health.Confirm(h.ctx(), term-1); !errors.As(err, &moved) {
+	if err := leader.confirmTerm(h.ctx(), term-1); !errors.As(err, &moved) {
 		t.Errorf("a leader of an earlier term was confirmed: %v", err)
 	}
 	h.members[1].kill()
-	must(t, leader.health.Confirm(h.ctx(), term))
+	must(t, leader.confirmTerm(h.ctx(), term))
 }
 
 func TestHandOver_NamedOrAnyVoter(t *testing.T) {

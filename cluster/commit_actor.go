@@ -26,12 +26,12 @@ func ActorOf(ctx context.Context) (a model.Actor, some bool) {
 
 // Note adds an audit entry, attributed to the actor in ctx, for an action that has no log command. It does
 // nothing if there is no actor, or no audit trail yet.
-func (c *Committer) Note(ctx context.Context, class model.AuditClass, what string) error {
-	a, level, some, err := c.audited(ctx)
+func (n *Node) Note(ctx context.Context, class model.AuditClass, what string) error {
+	a, level, some, err := n.audited(ctx)
 	if err != nil || !some {
 		return err
 	}
-	answer, err := c.Propose(ctx, fsm.NewAudit(level, model.Act{Actor: a, Class: class, What: what}))
+	answer, err := n.Propose(ctx, fsm.NewAudit(level, model.Act{Actor: a, Class: class, What: what}))
 	if err == nil {
 		err = answer.Err()
 	}
@@ -39,8 +39,8 @@ func (c *Committer) Note(ctx context.Context, class model.AuditClass, what strin
 }
 
 // withActor attributes a command to ctx's actor, and binds it to the state that the actor has confirmed.
-func (c *Committer) withActor(ctx context.Context, command fsm.Command) (fsm.Command, error) {
-	a, level, some, err := c.audited(ctx)
+func (n *Node) withActor(ctx context.Context, command fsm.Command) (fsm.Command, error) {
+	a, level, some, err := n.audited(ctx)
 	if err != nil || !some {
 		return command, err
 	}
@@ -65,11 +65,11 @@ func settle(ctx context.Context, a fsm.Answer) error {
 
 // audited returns the actor in ctx and the protocol level, which determines the audit format. The boolean is
 // false if there is no actor, or no cluster record yet: the audit trail starts with that record.
-func (c *Committer) audited(ctx context.Context) (a model.Actor, level int, some bool, err error) {
+func (n *Node) audited(ctx context.Context) (a model.Actor, level int, some bool, err error) {
 	if a, some = ActorOf(ctx); !some {
 		return a, 0, false, nil
 	}
-	record, err := consensus.Record(c.Store)
+	record, err := consensus.Record(n.Store)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return a, 0, false, nil
 	}

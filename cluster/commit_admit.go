@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -16,81 +17,82 @@ import (
 // stop every member at every start.
 //
 // The leader checks its own proposals too, because their contents come from clients.
-func (c *Committer) admit(ctx context.Context, from string, data []byte) ([]byte, error) {
+func (n *Node) admit(ctx context.Context, from string, data []byte) ([]byte, error) {
 	if skipsAdmission() {
 		return data, nil
 	}
-	record, err := consensus.Record(c.Store)
+	record, err := consensus.Record(n.Store)
 	if err != nil && !errors.Is(err, fsm.ErrNotFound) {
 		return nil, err
 	}
-	if err = c.Store.Gate(data, record); errors.Is(err, fsm.ErrGate) {
+	if err = n.Store.Gate(data, record); errors.Is(err, fsm.ErrGate) {
 		return nil, err
 	}
 	if err != nil {
-		return nil, c.refusePoison(from, err)
+		return nil, n.refusePoison(from, err)
 	}
-	if data, err = c.authorize(ctx, from, data); err != nil {
+	if data, err = n.authorize(ctx, from, data); err != nil {
 		return nil, err
 	}
-	if err = c.Store.Try(data); errors.Is(err, store.ErrUnfit) {
-		err = c.refusePoison(from, err)
+	if err = n.Store.Try(data); errors.Is(err, store.ErrUnfit) {
+		err = n.refusePoison(from, err)
 	}
 	return data, err
 }
 
 // refusePoison logs and returns the error for a proposed entry that would stop the members if it were
 // committed.
-func (c *Committer) refusePoison(from string, why error) error {
-	name := c.nameOf(from)
-	c.warn(name, "would stop every member", why)
+func (n *Node) refusePoison(from string, why error) error {
+	name := n.nameOf(from)
+	n.warnRefused(name, "would stop every member", why)
 	return model.Problemf(model.Refused, "refuse the command that member %s proposed: it would stop every member: %v: nothing has changed; check which version %s runs, and who controls it", name, why, name)
 }
 
-// warn logs a refused proposal, with a rate limit.
-func (c *Committer) warn(name, command string, why error) {
-	if times, due := c.refused.Due(name + " " + command); due {
-		c.Log.Warn("refused a member's proposal", "proposed-by", name, "command", command, "times", times, "reason", why)
+// warnRefused logs a refused proposal, with a rate limit.
+func (n *Node) warnRefused(name, command string, why error) {
+	if times, due := n.refused.Due(name + " " + command); due {
+		n.Log.Warn("refused a member's proposal", "proposed-by", name, "command", command, "times", times, "reason", why)
 	}
 }
 
 // authorize refuses commands that the member may not propose. The proposer may have applied more entries than
 // the leader, so a refusal is rechecked after the leader has applied all commits.
-func (c *Committer) authorize(ctx context.Context, from string, data []byte) ([]byte, error) {
-	entry, err := c.authorized(from, data)
+func (n *Node) authorize(ctx context.Context, from string, data []byte) ([]byte, error) {
+	entry, err := n.authorized(from, data)
 	var refused *authz.RefusedError
 	if !errors.As(err, &refused) {
 		return entry, err
 	}
-	if err := c.Raft.AwaitIndex(ctx, consensus.Word{Index: c.Raft.CommitIndex()}); err != nil {
+	if err := n.raft.AwaitIndex(ctx, consensus.Word{Index: n.raft.CommitIndex()}); err != nil {
 		return nil, err
 	}
-	if entry, err = c.authorized(from, data); !errors.As(err, &refused) {
+	if entry, err = n.authorized(from, data); !errors.As(err, &refused) {
 		return entry, err
 	}
-	name := c.nameOf(from)
-	c.warn(name, string(refused.Command), refused)
+	name := n.nameOf(from)
+	n.warnRefused(name, string(refused.Command), refused)
 	return nil, model.Problemf(model.Refused, "refuse the command that member %s proposed: %v", name, refused)
 }
 
-func (c *Committer) authorized(from string, data []byte) (entry []byte, err error) {
-	by := authz.Proposer{ID: from, Leads: from == c.Self}
-	err = c.Store.View(func(v *fsm.View) error {
+func (n *Node) authorized(from string, data []byte) (entry []byte, err error) {
+	by := authz.Proposer{ID: from, Leads: from == n.Self.ID}
+	err = n.Store.View(func(v *fsm.View) error {
 		if !by.Leads { // the leader's own commands already name the member that received the request
 			if m, err := v.Member(from); err == nil {
 				by.Name = m.Name
 			}
 		}
-		entry, err = c.rules.Admit(by, data, c.Now(), v)
+		entry, err = n.rules.Admit(by, data, n.Keys.Clock.Now(), v)
 		return err
 	})
 	return entry, err
 }
 
 // nameOf returns a member's name, or its ID if it has no record.
-func (c *Committer) nameOf(id string) string {
-	if m, err := fsm.Find(c.Store, (*fsm.View).Member, id); err == nil {
-		return m.Name
+func (n *Node) nameOf(id string) string {
+	m, err := n.recordOf(id)
+	if err != nil {
+		return id
 	}
-	return id
+	return cmp.Or(m.Name, id)
 }

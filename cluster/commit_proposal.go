@@ -22,7 +22,7 @@ const lifetime = fsm.AnswersKept / 2
 // and overwrite newer writes. So a proposal carries a log index from before its first copy could have been
 // appended, and the leader rejects the proposal once that index is too old (S19).
 type proposal struct {
-	*Committer
+	*Node
 	what    string // the operation, for error messages
 	data    []byte
 	packed  []byte // a shorter form of a chunk, or nil
@@ -33,7 +33,7 @@ type proposal struct {
 // attempt asks the presumed leader to commit the proposal.
 func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 	if !p.inDoubt {
-		p.after = max(p.after, p.Raft.CommitIndex(), p.Store.Applied()) // also use the applied index, because Raft's commit index is 0 after a restart
+		p.after = max(p.after, p.raft.CommitIndex(), p.Store.Applied()) // also use the applied index, because Raft's commit index is 0 after a restart
 	}
 	for {
 		r, err := p.send(ctx, leader)
@@ -49,18 +49,18 @@ func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 }
 
 func (p *proposal) send(ctx context.Context, leader string) (r reply, err error) {
-	if leader == p.Self {
-		return p.applyHere(ctx, p.Self, p.after, p.data, p.packed)
+	if leader == p.Self.ID {
+		return p.applyHere(ctx, p.Self.ID, p.after, p.data, p.packed)
 	}
 	tag := strconv.FormatUint(p.after, 10)
-	if p.packed != nil && !p.Raft.Chunks.Refuses(leader) {
-		if err = p.Calls.PostOnce(ctx, leader, pathPacked, tag, p.packed, &r); model.KindOf(err) != model.NotFound {
+	if p.packed != nil && !p.raft.Chunks.Refuses(leader) {
+		if err = p.calls.PostOnce(ctx, leader, pathPacked, tag, p.packed, &r); model.KindOf(err) != model.NotFound {
 			return r, err
 		}
-		p.Raft.Chunks.Refuse(leader)
+		p.raft.Chunks.Refuse(leader)
 		p.Log.Info("sending the whole package instead of its changes", "reason", err)
 	}
-	err = p.Calls.PostOnce(ctx, leader, pathPropose, tag, p.data, &r)
+	err = p.calls.PostOnce(ctx, leader, pathPropose, tag, p.data, &r)
 	return r, err
 }
 

@@ -19,8 +19,8 @@ import (
 // up to ten seconds for a leader. An operator's command fails immediately if there has been no leader for
 // longer than that. A repeated command has the same request ID, so it gets the same answer and is not applied
 // twice.
-func (c *Committer) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Router.Limit())
+func (n *Node) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
 	defer cancel()
 	if dropped(command) {
 		return fsm.Answer{}, nil
@@ -28,24 +28,24 @@ func (c *Committer) Propose(ctx context.Context, command fsm.Command) (_ fsm.Ans
 	what := fmt.Sprintf("commit %s", command.Op)
 	ctx, span := trace.Start(ctx, trace.Internal, what)
 	defer func() { span.Done(err) }()
-	if why := c.Raft.Disk.Failure(); why != nil {
+	if why := n.raft.Disk.Failure(); why != nil {
 		return fsm.Answer{}, consensus.Unable(what, why)
 	}
 	if _, some := ActorOf(ctx); some { // fail fast only for users' commands; internal ones can wait for a leader
-		if why := c.Health.NoLeaderForLong(); why != "" {
+		if why := n.noLeaderForLong(); why != "" {
 			return fsm.Answer{}, model.Problemf(model.Unavailable, "%s: %s", what, why)
 		}
 	}
-	given, err := c.withActor(ctx, command)
+	given, err := n.withActor(ctx, command)
 	if err != nil {
 		return fsm.Answer{}, err
 	}
-	a, committed, err := c.append(ctx, proposal{what: what, data: encoded(given)})
+	a, committed, err := n.appendProposal(ctx, proposal{what: what, data: encoded(given)})
 	if err != nil {
 		return fsm.Answer{}, err
 	}
-	if err := c.Raft.AwaitApplied(ctx, committed); err != nil {
-		if fault := c.Store.Fault(); fault != nil {
+	if err := n.raft.AwaitApplied(ctx, committed); err != nil {
+		if fault := n.Store.Fault(); fault != nil {
 			return a, consensus.Stopped(fault)
 		}
 		return a, model.Problemf(model.Unavailable, "%s: the command is committed, but this member did not apply it in time: %w", what, err)
@@ -61,15 +61,15 @@ func (c *Committer) Propose(ctx context.Context, command fsm.Command) (_ fsm.Ans
 const chunkTimeout = 30 * time.Second
 
 // ProposeChunk commits a chunk of a package, without waiting for it to be applied locally. It is idempotent.
-func (c *Committer) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
-	packed, err := c.Raft.Chunks.Pack(chunk) // before the deadline begins: the first call reads the whole previous package
+func (n *Node) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
+	packed, err := n.raft.Chunks.Pack(chunk) // before the deadline begins: the first call reads the whole previous package
 	if err != nil && chunk.Number == 0 {
-		c.Log.Warn("sending the whole package instead of its changes", "reason", err)
+		n.Log.Warn("sending the whole package instead of its changes", "reason", err)
 	}
-	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(chunkTimeout, c.Router.Limit()))
+	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(chunkTimeout, n.router.Limit()))
 	defer cancel()
 	what := fmt.Sprintf("commit chunk %d of package %x", chunk.Number, chunk.Digest)
-	_, _, err = c.append(ctx, proposal{what: what, data: fsm.EncodeChunk(chunk), packed: packed})
+	_, _, err = n.appendProposal(ctx, proposal{what: what, data: fsm.EncodeChunk(chunk), packed: packed})
 	return err
 }
 
@@ -80,11 +80,11 @@ type reply struct {
 	ExpiredAt uint64 `json:"expiredAt,omitempty"` // if not 0, the proposal expired at this commit index and was not appended
 }
 
-func (c *Committer) append(ctx context.Context, p proposal) (fsm.Answer, consensus.Word, error) {
+func (n *Node) appendProposal(ctx context.Context, p proposal) (fsm.Answer, consensus.Word, error) {
 	var r reply
 	var by string
-	p.Committer = c
-	err := c.Router.Through(ctx, p.what, func(ctx context.Context, leader string) (err error) {
+	p.Node = n
+	err := n.router.Through(ctx, p.what, func(ctx context.Context, leader string) (err error) {
 		by = leader
 		r, err = p.attempt(ctx, leader)
 		return err
@@ -94,51 +94,51 @@ func (c *Committer) append(ctx context.Context, p proposal) (fsm.Answer, consens
 
 // applyHere appends a member's proposal if this member is the leader. The proposal's age is counted from the
 // log index in after. packed is the packed form of a chunk, or nil.
-func (c *Committer) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
-	if !c.Raft.Leading() {
-		return reply{}, c.Raft.NotLeader()
+func (n *Node) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
+	if !n.raft.Leading() {
+		return reply{}, n.raft.NotLeader()
 	}
-	entry, err := c.admit(ctx, from, data)
-	if errors.Is(err, fsm.ErrGate) && c.Raft.AwaitIndex(ctx, consensus.Word{Index: c.Raft.CommitIndex()}) == nil {
-		entry, err = c.admit(ctx, from, data) // retry, because this member may not yet have applied the entry that allows this command
+	entry, err := n.admit(ctx, from, data)
+	if errors.Is(err, fsm.ErrGate) && n.raft.AwaitIndex(ctx, consensus.Word{Index: n.raft.CommitIndex()}) == nil {
+		entry, err = n.admit(ctx, from, data) // retry, because this member may not yet have applied the entry that allows this command
 	}
 	if err != nil {
 		return reply{}, err
 	}
-	if now := c.Raft.CommitIndex(); expired(data, after, now) { // test for expiry last, because admit can be slow
+	if now := n.raft.CommitIndex(); expired(data, after, now) { // test for expiry last, because admit can be slow
 		return reply{ExpiredAt: now}, nil
 	}
-	c.Raft.Chunks.Proposed(from, entry, packed)
+	n.raft.Chunks.Proposed(from, entry, packed)
 	ctx, span := trace.Start(ctx, trace.Internal, "replicate")
-	a, err := c.Raft.Apply(ctx, entry)
+	a, err := n.raft.Apply(ctx, entry)
 	span.Done(err)
 	return reply{Answer: a}, err
 }
 
-func (c *Committer) answerPropose(ctx context.Context, peer string, data []byte) (any, error) {
-	return c.applyFor(ctx, peer, data, nil)
+func (n *Node) answerPropose(ctx context.Context, peer string, data []byte) (any, error) {
+	return n.applyFor(ctx, peer, data, nil)
 }
 
 // If it cannot unpack the chunk, answerPacked returns NotFound, the same error that an older release without
 // this call returns.
-func (c *Committer) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
-	data, err := c.Raft.Chunks.Unpack(packed)
+func (n *Node) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
+	data, err := n.raft.Chunks.Unpack(packed)
 	if err != nil {
 		return nil, model.Problemf(model.NotFound, "%v", err)
 	}
-	return c.applyFor(ctx, peer, data, packed)
+	return n.applyFor(ctx, peer, data, packed)
 }
 
 // applyFor handles a proposal from another member.
-func (c *Committer) applyFor(ctx context.Context, peer string, data, packed []byte) (r reply, err error) {
+func (n *Node) applyFor(ctx context.Context, peer string, data, packed []byte) (r reply, err error) {
 	after := uint64(math.MaxUint64) // the proposal never expires, because older builds send no index and do not understand ExpiredAt
 	if tag := port.Tag(ctx); tag != "" {
 		if after, err = strconv.ParseUint(tag, 10, 64); err != nil {
 			return r, model.Problemf(model.Malformed, "parse the proposal's base index: %w", err)
 		}
 	}
-	r, err = c.applyHere(ctx, peer, after, data, packed)
-	c.Raft.Hurry(peer)
-	r.Term = c.Raft.Term() // read the term after the append, so that it is at least the entry's term
+	r, err = n.applyHere(ctx, peer, after, data, packed)
+	n.raft.Hurry(peer)
+	r.Term = n.raft.Term() // read the term after the append, so that it is at least the entry's term
 	return r, err
 }

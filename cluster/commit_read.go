@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -13,9 +12,9 @@ import (
 
 // ReadIndex waits until the local store has every commit from before the call, which makes a following read
 // linearizable. Concurrent callers share one request to the leader, sent after they all arrived.
-func (c *Committer) ReadIndex(ctx context.Context) error {
+func (n *Node) ReadIndex(ctx context.Context) error {
 	ctx, span := trace.Start(ctx, trace.Internal, "read consistently")
-	_, err := c.reads.Ask(ctx)
+	_, err := n.reads.Ask(ctx)
 	span.Done(err)
 	if errors.Is(err, context.DeadlineExceeded) && model.KindOf(err) == "" {
 		return model.Problemf(model.Unavailable, "read consistently: no answer in time: %w", err)
@@ -25,36 +24,36 @@ func (c *Committer) ReadIndex(ctx context.Context) error {
 
 // readLimit returns a timeout slightly shorter than the callers', so that the shared request fails first
 // and the callers get the cause of the delay, not a bare timeout.
-func (c *Committer) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
+func (n *Node) readLimit() time.Duration { return n.router.Limit() - 500*time.Millisecond }
 
 // catchUp gets the leader's commit index and waits until the store has applied it.
-func (c *Committer) catchUp() (committed position, err error) {
+func (n *Node) catchUp() (committed position, err error) {
 	var by string
-	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
+	ctx, cancel := context.WithTimeout(n.lifetime, n.readLimit())
 	defer cancel()
-	err = c.Router.Read(ctx, "read consistently", func(ctx context.Context, leader string) (err error) {
+	err = n.router.Read(ctx, "read consistently", func(ctx context.Context, leader string) (err error) {
 		by = leader
-		committed, err = c.committedBy(ctx, leader)
+		committed, err = n.committedBy(ctx, leader)
 		return err
 	})
-	if c.Router.Life.Err() != nil {
+	if n.lifetime.Err() != nil {
 		return committed, model.Problemf(model.Unavailable, "read consistently: this member is stopping")
 	}
 	if err != nil {
 		return committed, err
 	}
-	if err := c.Raft.AwaitIndex(ctx, consensus.Word{Leader: by, Term: committed.Term, Index: committed.Index}); err != nil {
+	if err := n.raft.AwaitIndex(ctx, consensus.Word{Leader: by, Term: committed.Term, Index: committed.Index}); err != nil {
 		return committed, model.Problemf(model.Unavailable, "read consistently: this member lags behind: %w", err)
 	}
 	return committed, nil
 }
 
 // committedBy asks the presumed leader for its commit index.
-func (c *Committer) committedBy(ctx context.Context, leader string) (committed position, err error) {
-	if leader == c.Self {
-		return c.leading.Ask(ctx)
+func (n *Node) committedBy(ctx context.Context, leader string) (committed position, err error) {
+	if leader == n.Self.ID {
+		return n.leaderReads.Ask(ctx)
 	}
-	err = c.Calls.Call(ctx, leader, pathReadIndex, readIndexRequest{Learns: true}, &committed)
+	err = n.calls.Call(ctx, leader, pathReadIndex, readIndexRequest{Learns: true}, &committed)
 	return committed, err
 }
 
@@ -69,15 +68,11 @@ type readIndexRequest struct {
 	Learns bool `json:"learns,omitempty"` // true if the caller passes the response to its Raft; older builds wait for the next append instead
 }
 
-func (c *Committer) answerReadIndex(ctx context.Context, peer string, body []byte) (any, error) {
-	var q readIndexRequest
-	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the read-index request: %w", err)
-	}
-	committed, err := c.leading.Ask(ctx)
-	c.Raft.Hurry(peer)
-	if peer != c.Self && !q.Learns {
-		c.Raft.Repeat()
+func (n *Node) answerReadIndex(ctx context.Context, peer string, q readIndexRequest) (any, error) {
+	committed, err := n.leaderReads.Ask(ctx)
+	n.raft.Hurry(peer)
+	if peer != n.Self.ID && !q.Learns {
+		n.raft.Repeat()
 	}
 	return committed, err
 }
@@ -92,30 +87,26 @@ func (c *Committer) answerReadIndex(ctx context.Context, peer string, body []byt
 //
 // Reads can share a round only if they all began before the voters were asked. A read that arrives during a
 // round waits for the next. Otherwise a suspended leader could give it a stale index.
-func (c *Committer) readHere() (position, error) {
-	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
+func (n *Node) readHere() (position, error) {
+	ctx, cancel := context.WithTimeout(n.lifetime, n.readLimit())
 	defer cancel()
-	term, leading := c.Raft.LeadingTerm()
+	term, leading := n.raft.LeadingTerm()
 	if !leading {
-		return position{}, c.Raft.NotLeader()
+		return position{}, n.raft.NotLeader()
 	}
-	index := c.Raft.CommitIndex()
-	if err := c.Health.Confirm(ctx, term); err != nil {
+	index := n.raft.CommitIndex()
+	if err := n.confirmTerm(ctx, term); err != nil {
 		return position{}, err
 	}
 	return position{Index: index, Term: term}, nil // a leader has committed a barrier, so the entry at its commit index is from its own term
 }
 
-// AwaitMember waits until another member has applied everything committed so far.
-func (c *Committer) AwaitMember(ctx context.Context, id string) error {
-	c.Raft.Hurry(id)
-	return c.Calls.Call(ctx, id, pathAwait, position{Index: c.Raft.CommitIndex()}, nil)
+// awaitMember waits until another member has applied everything committed so far.
+func (n *Node) awaitMember(ctx context.Context, id string) error {
+	n.raft.Hurry(id)
+	return n.calls.Call(ctx, id, pathAwait, position{Index: n.raft.CommitIndex()}, nil)
 }
 
-func (c *Committer) answerAwait(ctx context.Context, _ string, body []byte) (any, error) {
-	var r position
-	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the index to wait for: %w", err)
-	}
-	return struct{}{}, c.Raft.AwaitIndex(ctx, consensus.Word{Index: r.Index})
+func (n *Node) answerAwait(ctx context.Context, _ string, r position) (any, error) {
+	return struct{}{}, n.raft.AwaitIndex(ctx, consensus.Word{Index: r.Index})
 }

@@ -2,9 +2,17 @@
 // add and remove members, and transfer leadership without knowing which member leads. Start at
 // Open.
 //
-// The subpackages do the work: consensus runs Raft, port carries Raft and RPCs between members,
-// route finds the leader, commit writes and reads through it, membership changes the member set,
-// and health tracks the other members.
+// A Node does all of it. Package consensus runs Raft, port carries Raft and the calls between members, pki holds the
+// keys, and datadir the notes in the data directory. The files here, by the start of their names:
+//
+//   - node, config, startup: opening a member, which founds a cluster, joins one or resumes.
+//   - raft, calls: what callers may ask of Raft, and the calls between members.
+//   - route, commit, round: finding the leader, and writing and reading through it.
+//   - membership: joining, removing, roles and the transfer of leadership.
+//   - health, panel: which members answer, why there is no leader, and replacing one that hangs.
+//   - authority: the CAs that API clients trust.
+//   - clock: noticing a wrong clock.
+//   - recovery: repairs before Raft starts, after a lost quorum or an entry that no member can apply.
 //
 // A member counts as leader only after a barrier in its term. Every command carries a request ID,
 // so a retry is never applied twice. A consistent read is answered only after a majority of voters
@@ -28,7 +36,7 @@
 //
 //   - A search for the leader asks the voters and one observer, less often in a larger cluster. A ping is not
 //     cancelled, since that closes its connection. In a large cluster the first ping comes later.
-//   - Clock checks and notices of failure go to the voters and eight observers (internal/panel).
+//   - Clock checks and notices of failure go to the voters and eight observers (panel.go).
 //   - Appends to observers are batched (consensus/feed.go). A package goes to four observers at a time.
 //   - Observers get fewer heartbeats, and all timeouts grow (consensus/patience.go), since a new leader must connect
 //     to every member.

@@ -29,7 +29,7 @@ func (h *harness) cas() (all model.Authorities) {
 func (h *harness) forged(id string) tls.Certificate {
 	h.t.Helper()
 	cas := h.cas()
-	ca, err := h.members[0].node.cas.Open(cas.Current)
+	ca, err := h.members[0].node.openCAKey(cas.Current)
 	must(h.t, err)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(h.t, err)

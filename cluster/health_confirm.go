@@ -8,20 +8,20 @@ import (
 	"github.com/theseusd/theseus/cluster/port"
 )
 
-// Confirm returns nil once a majority of the voters, including this member, reports no term later than
+// confirmTerm returns nil once a majority of the voters, including this member, reports no term later than
 // term. It uses only requests sent after the call began.
-func (h *Health) Confirm(ctx context.Context, term uint64) error {
+func (n *Node) confirmTerm(ctx context.Context, term uint64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	voters := h.Raft.Voters()
+	voters := n.raft.Voters()
 	heard := make(chan uint64, len(voters)) // a voter's term; zero for no answer
 	for _, voter := range voters {
-		if voter == h.Self.ID {
-			heard <- h.Raft.Term()
+		if voter == n.Self.ID {
+			heard <- n.raft.Term()
 			continue
 		}
 		go func() {
-			t, _ := h.terms.of(voter, h.askTerm).Ask(ctx)
+			t, _ := n.terms.of(voter, n.askTerm).Ask(ctx)
 			heard <- t
 		}()
 	}
@@ -29,7 +29,7 @@ func (h *Health) Confirm(ctx context.Context, term uint64) error {
 	for range voters {
 		switch t := <-heard; {
 		case t > term:
-			return h.Raft.NotLeader()
+			return n.raft.NotLeader()
 		case t > 0:
 			yes++
 		}
@@ -42,10 +42,10 @@ func (h *Health) Confirm(ctx context.Context, term uint64) error {
 
 // askTerm returns a voter's current term. It is not cancelled when the answer is no longer needed: net/http
 // would close the connection, and the next call would need a new handshake.
-func (h *Health) askTerm(voter string) (uint64, error) {
+func (n *Node) askTerm(voter string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), busyLimit)
 	defer cancel()
-	p, err := h.Ask(ctx, voter)
+	p, err := n.pingOne(ctx, voter)
 	return p.Term, err
 }
 

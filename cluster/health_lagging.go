@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 
 	"github.com/theseusd/theseus/cluster/port"
@@ -12,24 +11,20 @@ import (
 
 // answerLagging reports which members are not appending entries. The answer comes from the leader, which
 // knows this even for members that run an older release.
-func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any, error) {
-	var q model.ReplicationQuestion
-	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the replication request: %w", err)
-	}
+func (n *Node) answerLagging(ctx context.Context, _ string, q model.ReplicationQuestion) (any, error) {
 	if q.Forwarded {
-		return h.lagging(ctx, q.Members)
+		return n.lagging(ctx, q.Members)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*model.ReplicationLimit)
 	defer cancel()
 	q.Forwarded = true
 	for {
-		leader, err := h.Raft.AwaitLeader(ctx)
+		leader, err := n.raft.AwaitLeader(ctx)
 		if err != nil {
 			return nil, err
 		}
 		var a model.ReplicationAnswer
-		err = h.Calls.Call(ctx, leader, model.ReplicationPath, q, &a)
+		err = n.calls.Call(ctx, leader, model.ReplicationPath, q, &a)
 		if !errors.As(err, new(*port.NotLeaderError)) && !errors.As(err, new(*port.UnreachableError)) {
 			return a, err
 		}
@@ -39,9 +34,9 @@ func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any,
 	}
 }
 
-func (h *Health) lagging(ctx context.Context, ids []string) (a model.ReplicationAnswer, err error) {
+func (n *Node) lagging(ctx context.Context, ids []string) (a model.ReplicationAnswer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, model.ReplicationLimit)
 	defer cancel()
-	a.Lagging, err = h.Raft.Lagging(ctx, ids)
+	a.Lagging, err = n.raft.Lagging(ctx, ids)
 	return a, err
 }

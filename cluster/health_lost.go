@@ -3,11 +3,9 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/model"
 )
 
 // pathLost is the call that asks a member whether the leader responds to it.
@@ -39,17 +37,17 @@ type lostAnswer struct {
 }
 
 // watchSilence replaces an unresponsive leader. Raft alone would take one to three seconds.
-func (h *Health) watchSilence(ctx context.Context) {
+func (n *Node) watchSilence(ctx context.Context) {
 	for {
 		select {
-		case <-h.Raft.Contact.Missing():
+		case <-n.raft.Contact.Missing():
 		case <-ctx.Done():
 			return
 		}
-		for changed := h.Raft.Leadership(); h.replaceLeader(ctx); {
+		for changed := n.raft.Leadership(); n.replaceLeader(ctx); {
 			select {
 			case <-changed:
-				changed = h.Raft.Leadership()
+				changed = n.raft.Leadership()
 			case <-time.After(lostRetryDelay):
 			case <-ctx.Done():
 				return
@@ -61,13 +59,13 @@ func (h *Health) watchSilence(ctx context.Context) {
 // replaceLeader asks all voters whether the leader responds to them. If a majority says no, the voter with
 // the most up-to-date log starts an election. All voters choose the same candidate, so they do not compete.
 // The result is true if the leader is still unresponsive and the check should be repeated.
-func (h *Health) replaceLeader(ctx context.Context) (again bool) {
-	leader, known := h.Raft.Leader()
-	self, there := h.Raft.Server(h.Self.ID)
-	if !known || leader == h.Self.ID || !there || !self.Voter {
+func (n *Node) replaceLeader(ctx context.Context) (again bool) {
+	leader, known := n.raft.Leader()
+	self, there := n.raft.Server(n.Self.ID)
+	if !known || leader == n.Self.ID || !there || !self.Voter {
 		return false
 	}
-	answers := h.pollVoters(ctx, leader)
+	answers := n.pollVoters(ctx, leader)
 	best, agreed := lostAnswer{}, 0
 	for _, a := range answers {
 		if !a.Lost {
@@ -78,16 +76,16 @@ func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 			best = a
 		}
 	}
-	if !answers[h.Self.ID].Lost {
-		h.Raft.Contact.Wait()
+	if !answers[n.Self.ID].Lost {
+		n.raft.Contact.Wait()
 		return false
 	}
-	if now, _ := h.Raft.Leader(); agreed <= len(h.Raft.Voters())/2 || best.id != h.Self.ID || now != leader {
+	if now, _ := n.raft.Leader(); agreed <= len(n.raft.Voters())/2 || best.id != n.Self.ID || now != leader {
 		return true
 	}
-	h.Log.Warn("a majority cannot reach the leader; this member starts an election", "leader", leader)
-	if err := h.Raft.HaveElected(self); err != nil {
-		h.Log.Warn("could not start an election", "error", err)
+	n.Log.Warn("a majority cannot reach the leader; this member starts an election", "leader", leader)
+	if err := n.raft.HaveElected(self); err != nil {
+		n.Log.Warn("could not start an election", "error", err)
 	}
 	return true
 }
@@ -99,10 +97,10 @@ func (a lostAnswer) betterCandidate(b lostAnswer) bool {
 
 // pollVoters asks all voters except the leader in parallel, including this member. A voter whose older build
 // lacks the call counts as still in contact with the leader.
-func (h *Health) pollVoters(ctx context.Context, leader string) map[string]lostAnswer {
+func (n *Node) pollVoters(ctx context.Context, leader string) map[string]lostAnswer {
 	ctx, cancel := context.WithTimeout(ctx, lostLimit)
 	defer cancel()
-	voters, queried := h.Raft.Voters(), 0
+	voters, queried := n.raft.Voters(), 0
 	heard := make(chan lostAnswer, len(voters))
 	for _, voter := range voters {
 		if voter == leader {
@@ -111,7 +109,7 @@ func (h *Health) pollVoters(ctx context.Context, leader string) map[string]lostA
 		queried++
 		go func() {
 			var a lostAnswer
-			if h.Calls.Call(ctx, voter, pathLost, lostRequest{Leader: leader}, &a) != nil {
+			if n.calls.Call(ctx, voter, pathLost, lostRequest{Leader: leader}, &a) != nil {
 				a = lostAnswer{}
 			}
 			a.id = voter
@@ -136,37 +134,33 @@ func (h *Health) pollVoters(ctx context.Context, leader string) map[string]lostA
 	return answers
 }
 
-func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any, error) {
-	var q lostRequest
-	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the leader check: %w", err)
-	}
+func (n *Node) answerLost(ctx context.Context, peer string, q lostRequest) (any, error) {
 	var a lostAnswer
-	if now, known := h.Raft.Leader(); !known || now != q.Leader || now == h.Self.ID || !h.lost(ctx, now, peer == h.Self.ID) {
+	if now, known := n.raft.Leader(); !known || now != q.Leader || now == n.Self.ID || !n.leaderLost(ctx, now, peer == n.Self.ID) {
 		return a, nil
 	}
-	if peer != h.Self.ID {
-		h.Raft.Contact.Suspect() // this member may be the best candidate
+	if peer != n.Self.ID {
+		n.raft.Contact.Suspect() // this member may be the best candidate
 	}
 	a.Lost = true
-	if h.Raft.Disk.Failure() == nil && !h.Raft.Disk.Voteless() && h.Store.Fault() == nil {
-		a.Term, a.Index = h.Raft.Engine.Last()
+	if n.raft.Disk.Failure() == nil && !n.raft.Disk.Voteless() && n.Store.Fault() == nil {
+		a.Term, a.Index = n.raft.Engine.Last()
 	}
 	return a, nil
 }
 
-// lost reports whether the leader is unresponsive. After a recent heartbeat, only a refused connection
+// leaderLost reports whether the leader is unresponsive. After a recent heartbeat, only a refused connection
 // counts, which means that the process has exited. If ping is set, a silent leader is pinged first. ping is
 // false when another member asks, because that member has already pinged the leader.
-func (h *Health) lost(ctx context.Context, leader string, ping bool) bool {
+func (n *Node) leaderLost(ctx context.Context, leader string, ping bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	if h.Raft.Contact.Silence() < consensus.SilentAfter+h.Raft.Grace()-lostRetryDelay {
-		return h.Calls.Refuses(ctx, leader)
+	if n.raft.Contact.Silence() < consensus.SilentAfter+n.raft.Grace()-lostRetryDelay {
+		return n.calls.Refuses(ctx, leader)
 	}
 	if !ping {
 		return true
 	}
-	p, err := h.Ask(ctx, leader)
+	p, err := n.pingOne(ctx, leader)
 	return err != nil || !p.Leading
 }

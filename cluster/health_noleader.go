@@ -1,14 +1,12 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // leaderless records why there is no leader, and how many consecutive checks have found no leader.
@@ -23,27 +21,27 @@ type leaderless struct {
 // Quorum reports whether enough voters are up to accept writes. It is true if a majority answered the last
 // check. It is also true if there is a leader, because a leader without a quorum steps down. known is false
 // before the first check.
-func (h *Health) Quorum() (there, known bool) {
-	if _, led := h.Raft.Leader(); led {
+func (n *Node) Quorum() (there, known bool) {
+	if _, led := n.raft.Leader(); led {
 		return true, true
 	}
-	now := h.leaderless.Load()
+	now := n.leaderless.Load()
 	return now != nil && now.quorum, now != nil && now.checked
 }
 
 // NoLeader returns why this member knows no leader, with a remedy. It returns "" if there is a leader, or if
 // it was lost only moments ago.
-func (h *Health) NoLeader() string {
-	if now := h.leaderless.Load(); now != nil {
+func (n *Node) NoLeader() string {
+	if now := n.leaderless.Load(); now != nil {
 		return now.why
 	}
 	return ""
 }
 
-// NoLeaderForLong is like NoLeader, but returns "" until the outage has outlasted a request's timeout. New
+// noLeaderForLong is like NoLeader, but returns "" until the outage has outlasted a request's timeout. New
 // requests can then fail immediately.
-func (h *Health) NoLeaderForLong() string {
-	if now := h.leaderless.Load(); now != nil && now.rounds > electionRounds {
+func (n *Node) noLeaderForLong() string {
+	if now := n.leaderless.Load(); now != nil && now.rounds > electionRounds {
 		return now.why
 	}
 	return ""
@@ -53,23 +51,23 @@ func (h *Health) NoLeaderForLong() string {
 const electionRounds = 10
 
 // watchLeader checks periodically which members are down while there is no leader.
-func (h *Health) watchLeader(ctx context.Context) {
+func (n *Node) watchLeader(ctx context.Context) {
 	for rounds := 0; ; {
-		changed := h.Raft.Leadership()
+		changed := n.raft.Leadership()
 		var look <-chan time.Time // nil while there is a leader
-		if _, led := h.Raft.Leader(); led || h.Removed() {
+		if _, led := n.raft.Leader(); led || n.Removed() {
 			rounds = 0
-			h.leaderless.Store(&leaderless{})
+			n.leaderless.Store(&leaderless{})
 		} else {
-			look = time.After(searchPause(h.Raft.Servers(), h.Self.ID))
+			look = time.After(searchPause(n.raft.Servers(), n.Self.ID))
 		}
 		select {
 		case <-changed:
 		case <-look:
 			rounds++
-			now := h.whyNoLeader(ctx, rounds > electionRounds)
+			now := n.whyNoLeader(ctx, rounds > electionRounds)
 			now.rounds = rounds
-			h.leaderless.Store(&now)
+			n.leaderless.Store(&now)
 		case <-ctx.Done():
 			return
 		}
@@ -78,26 +76,26 @@ func (h *Health) watchLeader(ctx context.Context) {
 
 // whyNoLeader pings the voters. If a majority answers, it assumes that an election is in progress and gives
 // no reason, unless long is set.
-func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
-	pongs := h.search(ctx)
+func (n *Node) whyNoLeader(ctx context.Context, long bool) leaderless {
+	pongs := n.search(ctx)
 	for _, p := range pongs {
-		h.trustLeader(p)
+		n.trustLeader(p)
 	}
 	var silent []string
 	voters, able := 0, 0
-	for _, s := range h.Raft.Servers() {
+	for _, s := range n.raft.Servers() {
 		p, answers := pongs[s.ID]
 		switch {
 		case p.Leading: // a leader exists but does not reach this member, which is reported separately
-			return leaderless{checked: true, quorum: true, elsewhere: s.ID != h.Self.ID}
+			return leaderless{checked: true, quorum: true, elsewhere: s.ID != n.Self.ID}
 		case !s.Voter:
 			continue
 		case answers && p.Unable == "":
 			able++
 		case answers:
-			silent = append(silent, h.nameOf(s)+" "+p.Unable)
+			silent = append(silent, n.nameOf(s.ID)+" "+p.Unable)
 		default:
-			silent = append(silent, h.nameOf(s)+" does not answer")
+			silent = append(silent, n.nameOf(s.ID)+" does not answer")
 		}
 		voters++
 	}
@@ -110,12 +108,4 @@ func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
 		return leaderless{checked: true, quorum: true, why: fmt.Sprintf("there is no leader, although %d of %d voters answer: see their logs for why the election fails", able, voters)}
 	}
 	return leaderless{checked: true, quorum: true}
-}
-
-func (h *Health) nameOf(s consensus.Server) string {
-	m, err := fsm.Find(h.Store, (*fsm.View).Member, s.ID)
-	if err != nil { // on an error, fall back to the ID
-		return s.ID
-	}
-	return cmp.Or(m.Name, s.ID)
 }

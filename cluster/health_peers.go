@@ -10,25 +10,25 @@ import (
 )
 
 // Peers returns all members of Raft's configuration, with their recorded and live state.
-func (h *Health) Peers(ctx context.Context) ([]model.Peer, error) {
+func (n *Node) Peers(ctx context.Context) ([]model.Peer, error) {
 	known := map[string]model.Member{}
-	members, err := fsm.Read(h.Store, (*fsm.View).Members)
+	members, err := fsm.Read(n.Store, (*fsm.View).Members)
 	for _, m := range members {
 		known[m.ID] = m
 	}
 	if err != nil {
 		return nil, fmt.Errorf("list the members: %w", err)
 	}
-	pongs, peers := h.pingAll(ctx, busyLimit), []model.Peer{}
-	for _, s := range h.Raft.Servers() {
-		peers = append(peers, h.peer(s, known[s.ID], pongs))
+	pongs, peers := n.pingAll(ctx, busyLimit), []model.Peer{}
+	for _, s := range n.raft.Servers() {
+		peers = append(peers, n.peerOf(s, known[s.ID], pongs))
 	}
 	return peers, nil
 }
 
-func (h *Health) peer(s consensus.Server, m model.Member, pongs map[string]Pong) model.Peer {
+func (n *Node) peerOf(s consensus.Server, m model.Member, pongs map[string]Pong) model.Peer {
 	id := s.ID
-	leader, _ := h.Raft.Leader()
+	leader, _ := n.raft.Leader()
 	p, online := pongs[id]
 	return model.Peer{
 		ConsensusID: id, ConsensusAddr: s.Address, ApiUrl: m.API, Name: m.Name,

@@ -38,75 +38,75 @@ type Pong struct {
 	Since   string `json:"since,omitempty"`  // when its process started or last re-executed, RFC 3339
 }
 
-// Pong returns this member's current ping response.
-func (h *Health) Pong() Pong {
-	p := Pong{ID: h.Self.ID, Applied: h.Store.Applied(), Leading: h.Raft.Leading(), Term: h.Raft.Term(), Level: fsm.Level,
-		Unable: h.outOfService(), Since: h.began.UTC().Format(time.RFC3339)}
-	p.Leader, _ = h.Raft.Leader()
-	p.Key, _ = fsm.Find(h.Store, fsm.Key, p.Leader) // ignore errors: the key is optional
+// pong returns this member's current ping response.
+func (n *Node) pong() Pong {
+	p := Pong{ID: n.Self.ID, Applied: n.Store.Applied(), Leading: n.raft.Leading(), Term: n.raft.Term(), Level: fsm.Level,
+		Unable: n.outOfService(), Since: n.began.UTC().Format(time.RFC3339)}
+	p.Leader, _ = n.raft.Leader()
+	p.Key, _ = fsm.Find(n.Store, fsm.Key, p.Leader) // ignore errors: the key is optional
 	return p
 }
 
 // trustLeader accepts the leader named in another member's Pong. That leader may have joined after the last
 // entry in the local log.
-func (h *Health) trustLeader(p Pong) {
-	if p.Leader == "" || p.Leader == h.Self.ID || p.Key == "" {
+func (n *Node) trustLeader(p Pong) {
+	if p.Leader == "" || p.Leader == n.Self.ID || p.Key == "" {
 		return
 	}
-	h.Calls.Vouch(p.Leader, p.Key)
-	h.Raft.Vouch(p.Leader)
+	n.calls.Vouch(p.Leader, p.Key)
+	n.raft.Vouch(p.Leader)
 }
 
 // outOfService returns why this member cannot work, with a remedy, or "".
-func (h *Health) outOfService() string {
+func (n *Node) outOfService() string {
 	var stopped *store.StoppedError
-	if errors.As(h.Store.Fault(), &stopped) {
+	if errors.As(n.Store.Fault(), &stopped) {
 		return fmt.Sprintf("%v; %s", stopped, stopped.Remedy())
 	}
-	if h.Raft.Disk.Voteless() {
+	if n.raft.Disk.Voteless() {
 		return "has lost its Raft log, and waits for the leader to send it everything again"
 	}
-	return h.Unable()[h.Self.ID]
+	return n.Unable()[n.Self.ID]
 }
 
 // Contact reports whether this member knows a leader and, if not, whether another member claimed to be the
 // leader in the last search. Callers use it to decide whether this member has rejoined.
-func (h *Health) Contact(context.Context) (led, elsewhere bool) {
-	if _, led := h.Raft.Leader(); led {
+func (n *Node) Contact(context.Context) (led, elsewhere bool) {
+	if _, led := n.raft.Leader(); led {
 		return true, false
 	}
-	now := h.leaderless.Load()
+	now := n.leaderless.Load()
 	return false, now != nil && now.elsewhere
 }
 
 // Ping returns an error unless a member answers.
-func (h *Health) Ping(ctx context.Context, member string) error {
-	_, err := h.Ask(ctx, member)
+func (n *Node) Ping(ctx context.Context, member string) error {
+	_, err := n.pingOne(ctx, member)
 	return err
 }
 
-// Ask pings a member and returns its response.
-func (h *Health) Ask(ctx context.Context, member string) (p Pong, err error) {
-	err = h.Calls.Call(ctx, member, PathPing, struct{}{}, &p)
+// pingOne pings a member and returns its response.
+func (n *Node) pingOne(ctx context.Context, member string) (p Pong, err error) {
+	err = n.calls.Call(ctx, member, PathPing, struct{}{}, &p)
 	return p, err
 }
 
 // pingAll pings all members in parallel, and omits those that do not answer in time.
-func (h *Health) pingAll(ctx context.Context, within time.Duration) map[string]Pong {
-	return h.pingEach(ctx, h.Raft.Servers(), within, h.Ask)
+func (n *Node) pingAll(ctx context.Context, within time.Duration) map[string]Pong {
+	return n.pingEach(ctx, n.raft.Servers(), within, n.pingOne)
 }
 
-func (h *Health) pingEach(ctx context.Context, servers []consensus.Server, within time.Duration, ask func(context.Context, string) (Pong, error)) map[string]Pong {
+func (n *Node) pingEach(ctx context.Context, servers []consensus.Server, within time.Duration, ask func(context.Context, string) (Pong, error)) map[string]Pong {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	pongs := map[string]Pong{}
 	for _, s := range servers {
 		wg.Go(func() {
 			began := time.Now()
-			ctx, cancel := context.WithTimeout(ctx, h.silence.limit(s.ID, within))
+			ctx, cancel := context.WithTimeout(ctx, n.silence.limit(s.ID, within))
 			defer cancel()
 			p, err := ask(ctx, s.ID)
-			h.silence.note(s.ID, err == nil, time.Since(began))
+			n.silence.note(s.ID, err == nil, time.Since(began))
 			if err == nil {
 				mu.Lock()
 				defer mu.Unlock()
@@ -118,7 +118,7 @@ func (h *Health) pingEach(ctx context.Context, servers []consensus.Server, withi
 	return pongs
 }
 
-// Alive returns the IDs of the members that answer, allowing time for busy ones.
-func (h *Health) Alive(ctx context.Context) (ids []string) {
-	return slices.Collect(maps.Keys(h.pingAll(ctx, busyLimit)))
+// alive returns the IDs of the members that answer, allowing time for busy ones.
+func (n *Node) alive(ctx context.Context) (ids []string) {
+	return slices.Collect(maps.Keys(n.pingAll(ctx, busyLimit)))
 }

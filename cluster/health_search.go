@@ -43,17 +43,17 @@ func searchTargets(servers []consensus.Server, self string) []consensus.Server {
 }
 
 // search pings the members that can name a leader.
-func (h *Health) search(ctx context.Context) map[string]Pong {
-	return h.pingEach(ctx, searchTargets(h.Raft.Servers(), h.Self.ID), PingLimit, h.askPatiently)
+func (n *Node) search(ctx context.Context) map[string]Pong {
+	return n.pingEach(ctx, searchTargets(n.raft.Servers(), n.Self.ID), PingLimit, n.askPatiently)
 }
 
-// askPatiently is like Ask, but the ping outlives ctx, and later callers wait for the same ping. Cancelling it would close
+// askPatiently is like pingOne, but the ping outlives ctx, and later callers wait for the same ping. Cancelling it would close
 // the connection, and a member that is slow to answer would be slowed further by a handshake for each ping.
-func (h *Health) askPatiently(ctx context.Context, member string) (Pong, error) {
-	answer := h.pings.DoChan(member, func() (any, error) {
+func (n *Node) askPatiently(ctx context.Context, member string) (Pong, error) {
+	answer := n.pings.DoChan(member, func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), busyLimit)
 		defer cancel()
-		return h.Ask(ctx, member)
+		return n.pingOne(ctx, member)
 	})
 	select {
 	case a := <-answer:

@@ -2,12 +2,10 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -19,13 +17,9 @@ type skipped struct {
 	Skipped bool `json:"skipped"`
 }
 
-func (h *Health) answerSkipped(_ context.Context, _ string, body []byte) (any, error) {
-	var e datadir.LogEntry
-	if err := json.Unmarshal(body, &e); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the skipped-entry request: %w", err)
-	}
+func (n *Node) answerSkipped(_ context.Context, _ string, e datadir.LogEntry) (any, error) {
 	var a skipped
-	err := h.Store.View(func(v *fsm.View) error {
+	err := n.Store.View(func(v *fsm.View) error {
 		acts, err := v.Acts(e.Index+1, 1)
 		a.Skipped = fsm.IsSkipped(acts, e.Index, e.Digest)
 		return err
@@ -36,29 +30,29 @@ func (h *Health) answerSkipped(_ context.Context, _ string, body []byte) (any, e
 // SkipWithOthers makes the next start skip the log entry that stopped this member's store, if a majority of
 // the other voters has skipped it. Requiring a majority keeps one member from making others skip arbitrary
 // entries.
-func (h *Health) SkipWithOthers(ctx context.Context) (skips bool, err error) {
+func (n *Node) SkipWithOthers(ctx context.Context) (skips bool, err error) {
 	var stop *store.StoppedError
-	if !errors.As(h.Store.Fault(), &stop) || stop.Digest == "" {
+	if !errors.As(n.Store.Fault(), &stop) || stop.Digest == "" {
 		return false, nil
 	}
 	e := datadir.LogEntry{Index: stop.Index, Digest: stop.Digest}
-	others := slices.DeleteFunc(h.Raft.Voters(), func(id string) bool { return id == h.Self.ID })
+	others := slices.DeleteFunc(n.raft.Voters(), func(id string) bool { return id == n.Self.ID })
 	count := 0
 	for _, id := range others {
-		if h.hasSkipped(ctx, id, e) {
+		if n.hasSkipped(ctx, id, e) {
 			count++
 		}
 	}
 	if count <= len(others)/2 {
 		return false, nil
 	}
-	return true, datadir.AskToSkip(h.Dir, e)
+	return true, datadir.AskToSkip(n.Dir, e)
 }
 
 // hasSkipped reports whether a member has skipped e. It returns false if the call fails.
-func (h *Health) hasSkipped(ctx context.Context, member string, e datadir.LogEntry) bool {
+func (n *Node) hasSkipped(ctx context.Context, member string, e datadir.LogEntry) bool {
 	ctx, cancel := context.WithTimeout(ctx, busyLimit)
 	defer cancel()
 	var a skipped
-	return h.Calls.Call(ctx, member, pathSkipped, e, &a) == nil && a.Skipped
+	return n.calls.Call(ctx, member, pathSkipped, e, &a) == nil && a.Skipped
 }

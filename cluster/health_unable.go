@@ -60,66 +60,66 @@ func (s *notices) current() map[string]string {
 
 // Unable returns the members that are out of service, possibly including this one. It maps each ID to the
 // reason and a remedy.
-func (h *Health) Unable() map[string]string {
-	reasons := h.notices.current()
-	if why := h.Raft.NotAppending(); why != nil {
-		reasons[h.Self.ID] = why.Error()
+func (n *Node) Unable() map[string]string {
+	reasons := n.notices.current()
+	if why := n.raft.NotAppending(); why != nil {
+		reasons[n.Self.ID] = why.Error()
 	}
 	return reasons
 }
 
 // watchSelf notifies the other members when this member goes out of service, and gets another leader elected
 // if this member cannot write. A member whose store has stopped has already left Raft.
-func (h *Health) watchSelf(ctx context.Context) {
+func (n *Node) watchSelf(ctx context.Context) {
 	var electing sync.WaitGroup
 	defer electing.Wait()
-	reported, stopped := "", h.Store.Stopped()
+	reported, stopped := "", n.Store.Stopped()
 	for {
 		var again <-chan time.Time // nil while this member is healthy
 		if reported != "" {
 			again = time.After(unableEvery)
 		}
 		select {
-		case <-h.Raft.Disk.Woken():
+		case <-n.raft.Disk.Woken():
 		case <-stopped:
 			stopped = nil
 		case <-again:
 		case <-ctx.Done():
 			return
 		}
-		reason := h.outOfService()
+		reason := n.outOfService()
 		switch {
 		case reason == "" && reported == "":
 			continue
 		case reason == "":
-			h.Log.Info("this member can write to its log again")
+			n.Log.Info("this member can write to its log again")
 		case reported == "" && stopped != nil:
-			h.Log.Error("this member is not ready", "reason", reason)
-			electing.Go(func() { h.electAnother(ctx) })
+			n.Log.Error("this member is not ready", "reason", reason)
+			electing.Go(func() { n.electAnother(ctx) })
 		}
 		reported = reason
-		h.notifyUnable(ctx, reason)
+		n.notifyUnable(ctx, reason)
 	}
 }
 
-func (h *Health) notifyUnable(ctx context.Context, reason string) {
+func (n *Node) notifyUnable(ctx context.Context, reason string) {
 	ctx, cancel := context.WithTimeout(ctx, PingLimit)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, s := range PanelOf(h.Raft.Servers(), h.Self.ID) {
+	for _, s := range PanelOf(n.raft.Servers(), n.Self.ID) {
 		wg.Go(func() {
 			// Ignore errors: the notice is repeated, and older builds do not know the call.
-			_ = h.Calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)
+			_ = n.calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)
 		})
 	}
 	wg.Wait()
 }
 
-func (h *Health) answerUnable(_ context.Context, peer string, body []byte) (any, error) {
+func (n *Node) answerUnable(_ context.Context, peer string, body []byte) (any, error) {
 	var msg unableNotice
 	if err := strictjson.Decode(body, &msg); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the failure notice of %s: %w", peer, err)
 	}
-	h.notices.note(peer, msg.Reason)
+	n.notices.note(peer, msg.Reason)
 	return struct{}{}, nil
 }

@@ -109,7 +109,7 @@ func (a attempt) holdPings(hold func()) {
 		if a.call.Err() == nil {
 			hold()
 		}
-		return node.health.Pong(), nil
+		return node.pong(), nil
 	})
 }
 

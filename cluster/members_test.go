@@ -278,7 +278,7 @@ func TestRemovalNotice_IgnoredWithLeader(t *testing.T) {
 	h := newCluster(t, 2)
 	n := h.members[1].node
 	h.sameRecords()
-	n.health.TurnedAway()
+	n.turnedAway()
 	if n.Removed() {
 		t.Error("Removed() = true, want false")
 	}
@@ -306,7 +306,7 @@ func TestRemovalNotice_ClearedByNewLeader(t *testing.T) {
 	}
 	m := h.members[2]
 	m.start(Config{})
-	m.node.health.TurnedAway()
+	m.node.turnedAway()
 	if !m.node.Removed() {
 		t.Error("Removed() = false, want true")
 	}

@@ -14,37 +14,37 @@ import (
 
 // Enrol records the key of a joiner with a valid token. The joiner then uses that key to ask to be added.
 // Enrol is idempotent, and its refusals are Problems.
-func (ms *Members) Enrol(ctx context.Context, r pki.JoinRequest) (pki.JoinAnswer, error) {
-	if err := ms.Commits.ReadIndex(ctx); err != nil {
+func (n *Node) Enrol(ctx context.Context, r pki.JoinRequest) (pki.JoinAnswer, error) {
+	if err := n.ReadIndex(ctx); err != nil {
 		return pki.JoinAnswer{}, err
 	}
 	csr, err := pki.ReadRequest([]byte(r.CSR))
 	if err != nil {
 		return pki.JoinAnswer{}, model.Problemf(model.Malformed, "join: read CSR: %w", err)
 	}
-	record, replaced, err := ms.admissible(r, csr.Key)
+	record, replaced, err := n.admissible(r, csr.Key)
 	if err == nil && replaced != "" {
-		err = ms.checkSilent(ctx, replaced)
+		err = n.checkSilent(ctx, replaced)
 	}
 	if err != nil {
 		return pki.JoinAnswer{}, err
 	}
-	if err := ms.noteEnrolment(ctx, record, r, csr.Key); err != nil {
+	if err := n.noteEnrolment(ctx, record, r, csr.Key); err != nil {
 		return pki.JoinAnswer{}, err
 	}
 	if replaced != "" { // only now, so that each removal costs a use of the token
-		if err := ms.replace(ctx, replaced, r.Name); err != nil {
+		if err := n.replace(ctx, replaced, r.Name); err != nil {
 			return pki.JoinAnswer{}, err
 		}
 	}
-	ms.Log.Info("enrolled a new member", "name", r.Name, "id", r.ID, "raft", r.Raft)
-	return ms.enrolAnswer(r.ID, csr)
+	n.Log.Info("enrolled a new member", "name", r.Name, "id", r.ID, "raft", r.Raft)
+	return n.enrolAnswer(r.ID, csr)
 }
 
 // enrolAnswer returns the joiner's credentials: the members' keys or, if the cluster record still holds the
 // CA's key, a certificate from that CA.
-func (ms *Members) enrolAnswer(id string, csr pki.Request) (a pki.JoinAnswer, err error) {
-	err = ms.Store.View(func(v *fsm.View) error {
+func (n *Node) enrolAnswer(id string, csr pki.Request) (a pki.JoinAnswer, err error) {
+	err = n.Store.View(func(v *fsm.View) error {
 		record, err := v.Cluster()
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func (ms *Members) enrolAnswer(id string, csr pki.Request) (a pki.JoinAnswer, er
 			return err
 		}
 		a = pki.JoinAnswer{CA: string(record.SigningCA(cas)), ClusterID: record.ID, Peers: []pki.JoinPeer{}, Level: record.Level}
-		for _, s := range ms.Raft.Servers() {
+		for _, s := range n.raft.Servers() {
 			p := pki.JoinPeer{ID: s.ID, Raft: s.Address}
 			if record.CAKey == nil {
 				if p.Key, err = fsm.Key(v, s.ID); err != nil {
@@ -74,8 +74,8 @@ func (ms *Members) enrolAnswer(id string, csr pki.Request) (a pki.JoinAnswer, er
 }
 
 // admissible returns the cluster record and the joiner's predecessor, or an error if r may not join with the given key.
-func (ms *Members) admissible(r pki.JoinRequest, key string) (record model.Cluster, replaced string, err error) {
-	err = ms.Store.View(func(v *fsm.View) error {
+func (n *Node) admissible(r pki.JoinRequest, key string) (record model.Cluster, replaced string, err error) {
+	err = n.Store.View(func(v *fsm.View) error {
 		if err := checkToken(v, r.Token, time.Now()); err != nil {
 			return err
 		}
@@ -88,16 +88,16 @@ func (ms *Members) admissible(r pki.JoinRequest, key string) (record model.Clust
 		if replaced, err = predecessor(v, r.Member(), record); err != nil {
 			return err
 		}
-		return errors.Join(ms.notRemoved(r.ID), frozenFor(v, r.Member()), checkUnique(v, r.Member(), replaced),
-			checkKey(v, r.Member(), key, record), ms.checkVersion(r.Member(), record))
+		return errors.Join(n.notRemoved(r.ID), frozenFor(v, r.Member()), checkUnique(v, r.Member(), replaced),
+			checkKey(v, r.Member(), key, record), n.checkVersion(r.Member(), record))
 	})
 	return record, replaced, err
 }
 
 // notRemoved refuses the ID of a removed member, even with a valid token.
-func (ms *Members) notRemoved(id string) error {
+func (n *Node) notRemoved(id string) error {
 	var removed *port.RemovedError
-	if errors.As(ms.Raft.Admit(id), &removed) {
+	if errors.As(n.raft.Admit(id), &removed) {
 		return model.Problemf(model.Refused, "join: %w", removed)
 	}
 	return nil
@@ -105,19 +105,19 @@ func (ms *Members) notRemoved(id string) error {
 
 // noteEnrolment records an enrolment only once, even if the request is repeated. At an older protocol level
 // it only adds an audit entry.
-func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r pki.JoinRequest, key string) error {
+func (n *Node) noteEnrolment(ctx context.Context, c model.Cluster, r pki.JoinRequest, key string) error {
 	_, secret, err := pki.SplitJoinToken(r.Token)
 	if err != nil {
 		return err
 	}
 	e := model.Enrolment{ID: r.ID, Name: r.Name, Raft: r.Raft, Incarnation: r.Incarnation, Key: key, Token: pki.HashSecret(secret)}
 	if fsm.Gate(fsm.OpMemberEnrol, c) != nil {
-		return ms.Commits.Note(ctx, model.AuditJoin, fmt.Sprintf("enrolled %s (%s) at %s", r.Name, r.ID, r.Raft))
+		return n.Note(ctx, model.AuditJoin, fmt.Sprintf("enrolled %s (%s) at %s", r.Name, r.ID, r.Raft))
 	}
-	err = ms.Store.View(func(v *fsm.View) error { return fsm.MayEnrol(v, e) })
+	err = n.Store.View(func(v *fsm.View) error { return fsm.MayEnrol(v, e) })
 	if err == nil { // MayEnrol is checked first, so that a refused enrolment adds no log entry
 		var a fsm.Answer
-		a, err = ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: e}))
+		a, err = n.Propose(ctx, fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: e}))
 		err = errors.Join(err, a.Err())
 	}
 	switch {
@@ -131,9 +131,9 @@ func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r pki.Joi
 
 // checkLevel returns an error unless a joiner can read the cluster's protocol level. It runs before the
 // joiner is sent any entries.
-func (ms *Members) checkLevel(ctx context.Context, m model.Member, c model.Cluster) error {
-	ms.Calls.Introduce(m.ID, m.Raft)
-	p, err := ms.Health.Ask(ctx, m.ID)
+func (n *Node) checkLevel(ctx context.Context, m model.Member, c model.Cluster) error {
+	n.calls.Introduce(m.ID, m.Raft)
+	p, err := n.pingOne(ctx, m.ID)
 	if err != nil {
 		return model.Problemf(model.Unavailable, "join: ask %s at %s for its protocol level: %w", m.Name, m.Raft, err)
 	}

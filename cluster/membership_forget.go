@@ -10,13 +10,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Run deletes the records of removed members whenever this member becomes the leader, until ctx is done.
-func (ms *Members) Run(ctx context.Context) {
+// forgetRemoved deletes the records of removed members whenever this member becomes the leader, until ctx is done.
+func (n *Node) forgetRemoved(ctx context.Context) {
 	for last := uint64(0); ; {
-		changed := ms.Raft.Leadership()
-		if term, leading := ms.Raft.LeadingTerm(); leading && term != last {
+		changed := n.raft.Leadership()
+		if term, leading := n.raft.LeadingTerm(); leading && term != last {
 			last = term
-			ms.forgetGone(ctx)
+			n.forgetGone(ctx)
 		}
 		select {
 		case <-changed:
@@ -28,31 +28,31 @@ func (ms *Members) Run(ctx context.Context) {
 
 // forgetGone deletes the records of members that are not in Raft's configuration. Such records are left
 // behind if the previous leader died during a removal, or if a peers file replaced the configuration.
-func (ms *Members) forgetGone(ctx context.Context) {
-	members, err := fsm.Read(ms.Store, (*fsm.View).Members)
+func (n *Node) forgetGone(ctx context.Context) {
+	members, err := fsm.Read(n.Store, (*fsm.View).Members)
 	if err != nil {
-		ms.Log.Warn("could not check for removed members", "error", err)
+		n.Log.Warn("could not check for removed members", "error", err)
 		return
 	}
-	servers := ms.Raft.Servers() // read after the records, because a joiner enters the configuration first
+	servers := n.raft.Servers() // read after the records, because a joiner enters the configuration first
 	for _, m := range members {
 		if slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == m.ID }) {
 			continue
 		}
-		ms.Log.Info("deleting the record of a removed member", "member", m.Name, "id", m.ID)
-		if err := ms.forget(ctx, m); err != nil {
-			ms.Log.Warn("could not delete the record of a removed member", "member", m.Name, "error", err)
+		n.Log.Info("deleting the record of a removed member", "member", m.Name, "id", m.ID)
+		if err := n.forget(ctx, m); err != nil {
+			n.Log.Warn("could not delete the record of a removed member", "member", m.Name, "error", err)
 		}
 	}
 }
 
 // forget deletes a member's record. A member omitted from a peers file keeps its enrolment: it may only have
 // lost its log, and can ask to be added again.
-func (ms *Members) forget(ctx context.Context, m model.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, ms.Router.Limit())
+func (n *Node) forget(ctx context.Context, m model.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
 	defer cancel()
 	lost, key := false, ""
-	err := ms.Store.View(func(v *fsm.View) error {
+	err := n.Store.View(func(v *fsm.View) error {
 		c, err := v.Cluster()
 		_, removal := v.Removal(m.ID)
 		e, enrolment := v.Enrolment(m.ID)
@@ -62,11 +62,11 @@ func (ms *Members) forget(ctx context.Context, m model.Member) error {
 		return err
 	})
 	if err == nil && lost {
-		_, err = ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: model.Enrolment{
+		_, err = n.Propose(ctx, fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: model.Enrolment{
 			ID: m.ID, Name: m.Name, Raft: m.Raft, Incarnation: m.Incarnation, Key: key}}))
 	}
 	if err == nil {
-		_, err = ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: m.ID}))
+		_, err = n.Propose(ctx, fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: m.ID}))
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -14,20 +13,20 @@ const handOverTries = 3
 // HandOver transfers leadership to a member, by ID or name, or to any other voter if to is empty. Raft's
 // transfer guarantees only that the old leader stepped down, so HandOver checks the result and retries. It is
 // idempotent.
-func (ms *Members) HandOver(ctx context.Context, to string) error {
+func (n *Node) HandOver(ctx context.Context, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := ms.Commits.ReadIndex(ctx); err != nil { // the local list of voters may be stale
+	if err := n.ReadIndex(ctx); err != nil { // the local list of voters may be stale
 		return err
 	}
-	to, err := ms.candidate(to)
+	to, err := n.candidate(to)
 	if err != nil {
 		return err
 	}
-	if err := ms.Commits.Note(ctx, model.AuditWork, "asked for leadership to go to "+cmp.Or(to, "another member")); err != nil {
+	if err := n.Note(ctx, model.AuditWork, "asked for leadership to go to "+cmp.Or(to, "another member")); err != nil {
 		return err
 	}
-	from, err := ms.Raft.AwaitLeader(ctx)
+	from, err := n.raft.AwaitLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -37,9 +36,7 @@ func (ms *Members) HandOver(ctx context.Context, to string) error {
 			return nil
 		}
 		var now leaderAnswer
-		err = ms.Router.Through(ctx, "hand over", func(ctx context.Context, leader string) error {
-			return ms.Calls.Call(ctx, leader, pathTransfer, transferRequest{From: from, To: to}, &now)
-		})
+		err = n.callLeader(ctx, "hand over", pathTransfer, transferRequest{From: from, To: to}, &now)
 		if now.Leader != "" {
 			leader = now.Leader
 		}
@@ -55,17 +52,17 @@ func (ms *Members) HandOver(ctx context.Context, to string) error {
 }
 
 // candidate resolves a transfer target to a voter's ID. An empty target means any voter, and returns "".
-func (ms *Members) candidate(member string) (id string, err error) {
+func (n *Node) candidate(member string) (id string, err error) {
 	if member == "" {
-		if len(ms.Raft.Voters()) < 2 {
+		if len(n.raft.Voters()) < 2 {
 			return "", model.Problemf(model.Conflict, "hand over: there is no other voter to become leader")
 		}
 		return "", nil
 	}
-	if id, err = ms.resolve(member); err != nil {
+	if id, err = n.resolve(member); err != nil {
 		return "", err
 	}
-	if s, _ := ms.Raft.Server(id); !s.Voter {
+	if s, _ := n.raft.Server(id); !s.Voter {
 		return "", model.Problemf(model.Conflict, "hand over to %s: it has no vote and cannot lead", member)
 	}
 	return id, nil
@@ -84,25 +81,17 @@ type leaderAnswer struct {
 	Leader string `json:"leader"`
 }
 
-func (ms *Members) answerTransfer(ctx context.Context, _ string, body []byte) (any, error) {
-	var r transferRequest
-	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the transfer request: %w", err)
+// answerTransfer makes one transfer attempt, and returns the resulting leader.
+func (n *Node) answerTransfer(ctx context.Context, _ string, r transferRequest) (any, error) {
+	if !n.raft.Leading() {
+		return leaderAnswer{}, n.raft.NotLeader()
 	}
-	return ms.transferHere(ctx, r)
-}
-
-// transferHere makes one transfer attempt, and returns the resulting leader.
-func (ms *Members) transferHere(ctx context.Context, r transferRequest) (leaderAnswer, error) {
-	if !ms.Raft.Leading() {
-		return leaderAnswer{}, ms.Raft.NotLeader()
+	if r.To == n.Self.ID || r.To == "" && r.From != n.Self.ID {
+		return leaderAnswer{Leader: n.Self.ID}, nil
 	}
-	if r.To == ms.Self.ID || r.To == "" && r.From != ms.Self.ID {
-		return leaderAnswer{Leader: ms.Self.ID}, nil
+	if err := n.raft.Transfer(ctx, r.To); err != nil {
+		return leaderAnswer{Leader: n.Self.ID}, err
 	}
-	if err := ms.Raft.Transfer(ctx, r.To); err != nil {
-		return leaderAnswer{Leader: ms.Self.ID}, err
-	}
-	leader, err := ms.Raft.AwaitLeader(ctx)
+	leader, err := n.raft.AwaitLeader(ctx)
 	return leaderAnswer{Leader: leader}, err
 }

@@ -11,23 +11,23 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// TellAddress updates this member's address in the configuration if it has changed. Until then the others
-// cannot reach this member. TellAddress retries until it succeeds or ctx is done.
-func (ms *Members) TellAddress(ctx context.Context) {
+// tellAddress updates this member's address in the configuration if it has changed. Until then the others
+// cannot reach this member. tellAddress retries until it succeeds or ctx is done.
+func (n *Node) tellAddress(ctx context.Context) {
 	logged := ""
 	for ctx.Err() == nil {
-		s, there := ms.Raft.Server(ms.Self.ID)
-		if !there || s.Address == ms.Self.Raft {
+		s, there := n.raft.Server(n.Self.ID)
+		if !there || s.Address == n.Self.Raft {
 			return
 		}
-		err := ms.askToMove(ctx)
+		err := n.askToMove(ctx)
 		if err == nil {
-			ms.Log.Info("the address of this member has changed, and the cluster has recorded it", "from", s.Address, "to", ms.Self.Raft)
+			n.Log.Info("the address of this member has changed, and the cluster has recorded it", "from", s.Address, "to", n.Self.Raft)
 			return
 		}
-		if text := err.Error(); text != logged && ctx.Err() == nil && !ms.Health.Removed() {
-			ms.Log.Error("the address of this member has changed, and the other members still use the previous one; trying again. "+
-				"If the address should not have changed, set --advertise to the previous host", "from", s.Address, "to", ms.Self.Raft, "error", err)
+		if text := err.Error(); text != logged && ctx.Err() == nil && !n.Removed() {
+			n.Log.Error("the address of this member has changed, and the other members still use the previous one; trying again. "+
+				"If the address should not have changed, set --advertise to the previous host", "from", s.Address, "to", n.Self.Raft, "error", err)
 			logged = text
 		}
 		sleep.For(ctx, joinPause)
@@ -39,21 +39,21 @@ func (ms *Members) TellAddress(ctx context.Context) {
 const moveLimit = 30 * time.Second
 
 // askToMove sends the new address to the leader, through any member.
-func (ms *Members) askToMove(ctx context.Context) error {
-	if ms.Raft.Leading() {
-		return ms.move(ctx, ms.Self)
+func (n *Node) askToMove(ctx context.Context) error {
+	if n.raft.Leading() {
+		return n.move(ctx, n.Self)
 	}
-	self := ms.Self
-	if record, err := ms.recordOf(self.ID); err == nil && record.Observer {
+	self := n.Self
+	if record, err := n.recordOf(self.ID); err == nil && record.Observer {
 		self.Observer = true // the settings tell the role only at the first start, and the leader would add a vote
 	}
 	err := errors.New("no member to ask")
-	for _, s := range ms.Raft.Servers() {
-		if s.ID == ms.Self.ID {
+	for _, s := range n.raft.Servers() {
+		if s.ID == n.Self.ID {
 			continue
 		}
 		ask, cancel := context.WithTimeout(ctx, moveLimit)
-		err = ms.Calls.Call(ask, s.ID, pathJoin, self, nil)
+		err = n.calls.Call(ask, s.ID, pathJoin, self, nil)
 		cancel()
 		if err == nil {
 			return nil
@@ -64,14 +64,14 @@ func (ms *Members) askToMove(ctx context.Context) error {
 
 // move changes a member's address. It runs on the leader. The member set stays the same, so this is allowed
 // during an upgrade.
-func (ms *Members) move(ctx context.Context, m model.Member) error {
-	s, there := ms.Raft.Server(m.ID)
+func (n *Node) move(ctx context.Context, m model.Member) error {
+	s, there := n.raft.Server(m.ID)
 	if !there || s.Address == m.Raft {
 		return nil
 	}
-	if err := ms.Store.View(func(v *fsm.View) error { return checkUnique(v, m, "") }); err != nil {
+	if err := n.Store.View(func(v *fsm.View) error { return checkUnique(v, m, "") }); err != nil {
 		return err
 	}
 	s.Address = m.Raft
-	return ms.Raft.Add(ctx, fmt.Sprintf("change the address of %s to %s", m.Name, m.Raft), s)
+	return n.raft.Add(ctx, fmt.Sprintf("change the address of %s to %s", m.Name, m.Raft), s)
 }

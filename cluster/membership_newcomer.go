@@ -3,10 +3,8 @@ package cluster
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/os/sleep"
@@ -19,32 +17,21 @@ const (
 	joinPause = 500 * time.Millisecond
 )
 
-// Newcomer is an enrolled member that has not been added yet.
-type Newcomer struct {
-	Self  model.Member
-	Disk  *consensus.Disk
-	Calls *port.Calls
-	Log   *slog.Logger
-
-	// MaxVoters, unless it is 0, makes this member an observer if the cluster has so many voters already.
-	MaxVoters int
-}
-
-// Join asks the peers to add this member, and waits until it is added.
-func (n Newcomer) Join(ctx context.Context, peers []pki.JoinPeer) error {
+// askToBeAdded asks the peers to add this enrolled member, and waits until it is added.
+func (n *Node) askToBeAdded(ctx context.Context, peers []pki.JoinPeer) error {
 	for _, p := range peers {
-		n.Calls.Introduce(p.ID, p.Raft)
-		n.Calls.Vouch(p.ID, p.Key)
+		n.calls.Introduce(p.ID, p.Raft)
+		n.calls.Vouch(p.ID, p.Key)
 	}
-	if err := n.ask(ctx, peers, n.giveUpVote); err != nil {
+	if err := n.askPeers(ctx, peers, n.giveUpVote); err != nil {
 		return err
 	}
-	n.Disk.Admit()
-	return n.ask(ctx, peers, n.askToJoin)
+	n.raft.Disk.Admit()
+	return n.askPeers(ctx, peers, n.askToJoin)
 }
 
-// ask tries the peers in turn until one succeeds or gives a final refusal.
-func (n Newcomer) ask(ctx context.Context, peers []pki.JoinPeer, question func(ctx context.Context, peer string) error) error {
+// askPeers tries the peers in turn until one succeeds or gives a final refusal.
+func (n *Node) askPeers(ctx context.Context, peers []pki.JoinPeer, question func(ctx context.Context, peer string) error) error {
 	none := errors.New("no member to ask")
 	last := none
 	for {
@@ -75,31 +62,31 @@ const pathLeader = "/leader"
 
 // learnLeader trusts the leader that a peer names. That leader may have joined after this member's enrolment, and could
 // not add it otherwise.
-func (n Newcomer) learnLeader(ctx context.Context, peer string) {
+func (n *Node) learnLeader(ctx context.Context, peer string) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	var leader pki.JoinPeer
 	// Ignore an error: the join is retried, and older builds do not know the call.
-	if n.Calls.Call(ctx, peer, pathLeader, struct{}{}, &leader) == nil && leader.Key != "" {
-		n.Calls.Vouch(leader.ID, leader.Key)
+	if n.calls.Call(ctx, peer, pathLeader, struct{}{}, &leader) == nil && leader.Key != "" {
+		n.calls.Vouch(leader.ID, leader.Key)
 	}
 }
 
-func (ms *Members) answerLeader(context.Context, string, []byte) (any, error) {
-	p := ms.Health.Pong()
+func (n *Node) answerLeader(context.Context, string, []byte) (any, error) {
+	p := n.pong()
 	return pki.JoinPeer{ID: p.Leader, Key: p.Key}, nil
 }
 
 // giveUpVote asks the leader, through peer, to remove this member's vote. Older builds do not know the call,
 // which is not an error.
-func (n Newcomer) giveUpVote(ctx context.Context, peer string) error {
-	err := n.Calls.Call(ctx, peer, pathDemote, memberRequest{Member: n.Self.ID}, nil)
+func (n *Node) giveUpVote(ctx context.Context, peer string) error {
+	err := n.calls.Call(ctx, peer, pathDemote, memberRequest{Member: n.Self.ID}, nil)
 	if kind := model.KindOf(err); kind == model.NotFound || kind == model.Forbidden {
 		return nil
 	}
 	return err
 }
 
-func (n Newcomer) askToJoin(ctx context.Context, peer string) error {
-	return application{Member: n.Self, MaxVoters: n.MaxVoters}.send(ctx, n.Calls, peer, pathJoin)
+func (n *Node) askToJoin(ctx context.Context, peer string) error {
+	return application{Member: n.Self, MaxVoters: n.MaxVoters}.send(ctx, n.calls, peer, pathJoin)
 }

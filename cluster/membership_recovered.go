@@ -9,41 +9,41 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// RecordRecoveredRole records the role that a peers file has given to this member, whose data directory is dir. It retries
+// recordRecoveredRole records the role that a peers file has given to this member. It retries
 // until ctx is done. The leader cannot infer that role, because a voter also lacks its vote while it joins or resyncs.
-func (ms *Members) RecordRecoveredRole(ctx context.Context, dir string) {
+func (n *Node) recordRecoveredRole(ctx context.Context) {
 	for logged := ""; ; {
-		err := ms.tryRecoveredRole(ctx, dir)
+		err := n.tryRecoveredRole(ctx)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
 		if err.Error() != logged {
 			logged = err.Error()
-			ms.Log.Warn("the role from the peers file is not recorded yet; trying again", "error", err)
+			n.Log.Warn("the role from the peers file is not recorded yet; trying again", "error", err)
 		}
 		sleep.For(ctx, time.Second)
 	}
 }
 
-func (ms *Members) tryRecoveredRole(ctx context.Context, dir string) error {
-	voter, noted, err := datadir.RecoveredVote(dir)
+func (n *Node) tryRecoveredRole(ctx context.Context) error {
+	voter, noted, err := datadir.RecoveredVote(n.Dir)
 	if !noted {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := ms.Commits.ReadIndex(ctx); err != nil {
+	if err := n.ReadIndex(ctx); err != nil {
 		return err
 	}
-	record, err := ms.recordOf(ms.Self.ID)
+	record, err := n.recordOf(n.Self.ID)
 	if err != nil {
 		return err
 	}
-	c := fsm.MemberRole{ID: ms.Self.ID, Observer: !voter}
-	if record.Observer != c.Observer && ms.voteAgrees(c) { // a later change of the vote wins
-		if err := ms.askForRole(ctx, c); err != nil {
+	c := fsm.MemberRole{ID: n.Self.ID, Observer: !voter}
+	if record.Observer != c.Observer && n.voteAgrees(c) { // a later change of the vote wins
+		if err := n.askForRole(ctx, c); err != nil {
 			return err
 		}
 	}
-	return datadir.ForgetRecoveredVote(dir)
+	return datadir.ForgetRecoveredVote(n.Dir)
 }

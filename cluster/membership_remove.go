@@ -7,31 +7,36 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Remove removes a member, by ID or name. If that is the leader, leadership is transferred first. Remove is
-// idempotent.
-func (ms *Members) Remove(ctx context.Context, member string) error {
-	id, err := ms.resolve(member)
+// Remove removes a member, by ID or name. If that is the leader, leadership is transferred first. If the member had the
+// newest CA's key, Remove waits for a new CA, so that the CAs handed to clients afterwards stay valid. It is idempotent.
+func (n *Node) Remove(ctx context.Context, member string) error {
+	if err := n.askToRemove(ctx, member); err != nil {
+		return err
+	}
+	n.awaitNewCA(ctx)
+	return nil
+}
+
+func (n *Node) askToRemove(ctx context.Context, member string) error {
+	id, err := n.resolve(member)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := ms.Commits.Note(ctx, model.AuditAdmin, fmt.Sprintf("asked for member %s (%s) to be removed", member, id)); err != nil {
+	if err := n.Note(ctx, model.AuditAdmin, fmt.Sprintf("asked for member %s (%s) to be removed", member, id)); err != nil {
 		return err
 	}
-	if leader, _ := ms.Raft.Leader(); leader == id && len(ms.Raft.Voters()) > 1 {
-		if err := ms.HandOver(ctx, ""); err != nil {
+	if leader, _ := n.raft.Leader(); leader == id && len(n.raft.Voters()) > 1 {
+		if err := n.HandOver(ctx, ""); err != nil {
 			return fmt.Errorf("remove the leader: %w", err)
 		}
 	}
-	return ms.Router.Through(ctx, "remove a member", func(ctx context.Context, leader string) error {
-		return ms.Calls.Call(ctx, leader, pathRemove, memberRequest{Member: id}, nil)
-	})
+	return n.callLeader(ctx, "remove a member", pathRemove, memberRequest{Member: id}, nil)
 }
 
 // memberRequest names a member.
@@ -39,71 +44,67 @@ type memberRequest struct {
 	Member string `json:"member"`
 }
 
-func (ms *Members) answerRemove(ctx context.Context, _ string, body []byte) (any, error) {
-	var r memberRequest
-	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the member request: %w", err)
-	}
-	return struct{}{}, ms.removeHere(ctx, r.Member)
+func (n *Node) answerRemove(ctx context.Context, _ string, r memberRequest) (any, error) {
+	return struct{}{}, n.removeHere(ctx, r.Member)
 }
 
-func (ms *Members) removeHere(ctx context.Context, id string) error {
-	if !ms.Raft.Leading() {
-		return ms.Raft.NotLeader()
+func (n *Node) removeHere(ctx context.Context, id string) error {
+	if !n.raft.Leading() {
+		return n.raft.NotLeader()
 	}
-	release, err := ms.lockChanges(ctx)
+	release, err := n.lockChanges(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if err := ms.Removable(ctx, id); err != nil {
+	if err := n.checkRemovable(ctx, id); err != nil {
 		return err
 	}
-	if err := ms.revoke(ctx, id); err != nil {
+	if err := n.revoke(ctx, id); err != nil {
 		return err
 	}
-	removed, _ := ms.Raft.Server(id)
-	if err := ms.Raft.Remove(ctx, "remove member "+id, id); err != nil {
+	removed, _ := n.raft.Server(id)
+	if err := n.raft.Remove(ctx, "remove member "+id, id); err != nil {
 		return err
 	}
-	ms.notifyRemoved(ctx, removed)
-	if _, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: id})); err != nil {
+	n.notifyRemoved(ctx, removed)
+	if _, err := n.Propose(ctx, fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: id})); err != nil {
 		return fmt.Errorf("delete the record of member %s: %w", id, err)
 	}
-	ms.Log.Info("member removed", "id", id)
+	n.Log.Info("member removed", "id", id)
 	return nil
 }
 
 // revoke records a removal before the configuration changes, so that a removed member cannot return even if
 // the leader fails in between. The record takes effect once the member has left Raft's configuration.
-func (ms *Members) revoke(ctx context.Context, id string) error {
-	record, err := consensus.Record(ms.Store)
+func (n *Node) revoke(ctx context.Context, id string) error {
+	record, err := consensus.Record(n.Store)
 	if err != nil {
 		return fmt.Errorf("remove member %s: %w", id, err)
 	}
 	if fsm.Gate(fsm.OpMemberRevoke, record) != nil {
-		ms.Log.Warn("the cluster does not record removed members until the upgrade is completed: stop the removed member and delete its data directory", "id", id)
+		n.Log.Warn("the cluster does not record removed members until the upgrade is completed: stop the removed member and delete its data directory", "id", id)
 		return nil
 	}
-	a, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRevoke, fsm.MemberRevoke{ID: id}))
+	a, err := n.Propose(ctx, fsm.New(fsm.OpMemberRevoke, fsm.MemberRevoke{ID: id}))
 	if err = errors.Join(err, a.Err()); err != nil {
 		return fmt.Errorf("remove member %s: %w", id, err)
 	}
 	return nil
 }
 
-// Removable returns an error if removing the member would lose the quorum, or would take a live member out of
+// checkRemovable returns an error if removing the member would lose the quorum, or would take a live member out of
 // a running upgrade.
-func (ms *Members) Removable(ctx context.Context, id string) error {
-	if id == ms.Self.ID {
-		return model.Problemf(model.Conflict, "remove member %s: it is the leader and no other member can take over: to shut down a cluster, stop its last member and delete its data directory", ms.Self.Name)
+func (n *Node) checkRemovable(ctx context.Context, id string) error {
+	if id == n.Self.ID {
+		return model.Problemf(model.Conflict, "remove member %s: it is the leader and no other member can take over: to shut down a cluster, stop its last member and delete its data directory", n.Self.Name)
 	}
-	alive := ms.Health.Alive(ctx)
-	if err := ms.Store.View(MembershipFrozen); err != nil && slices.Contains(alive, id) {
+	alive := n.alive(ctx)
+	if err := n.Store.View(MembershipFrozen); err != nil && slices.Contains(alive, id) {
 		return err
 	}
 	rest, up := 0, 0
-	for _, voter := range ms.Raft.Voters() {
+	for _, voter := range n.raft.Voters() {
 		if voter == id {
 			continue
 		}
@@ -120,11 +121,11 @@ func (ms *Members) Removable(ctx context.Context, id string) error {
 
 // notifyRemoved notifies a member of its removal, if it is up. The member may not learn of it otherwise,
 // because Raft stops replicating to a removed member.
-func (ms *Members) notifyRemoved(ctx context.Context, s consensus.Server) {
+func (n *Node) notifyRemoved(ctx context.Context, s consensus.Server) {
 	ctx, cancel := context.WithTimeout(ctx, PingLimit)
 	defer cancel()
-	ms.Calls.Introduce(s.ID, s.Address)
-	if err := ms.Calls.Call(ctx, s.ID, PathRemoved, struct{}{}, nil); err != nil {
-		ms.Log.Info("the removed member could not be notified", "id", s.ID, "error", err)
+	n.calls.Introduce(s.ID, s.Address)
+	if err := n.calls.Call(ctx, s.ID, PathRemoved, struct{}{}, nil); err != nil {
+		n.Log.Info("the removed member could not be notified", "id", s.ID, "error", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -29,37 +28,31 @@ func predecessor(v *fsm.View, m model.Member, c model.Cluster) (string, error) {
 	return "", err
 }
 
-func (ms *Members) checkSilent(ctx context.Context, id string) error {
-	if !slices.Contains(ms.Health.Alive(ctx), id) {
+func (n *Node) checkSilent(ctx context.Context, id string) error {
+	if !slices.Contains(n.alive(ctx), id) {
 		return nil
 	}
 	return model.Problemf(model.Conflict, "join: member %s has this name, and still answers: set another name with --name", id)
 }
 
 // replace removes the predecessor of a joiner.
-func (ms *Members) replace(ctx context.Context, id, name string) error {
+func (n *Node) replace(ctx context.Context, id, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	note := fmt.Sprintf("asked for member %s (%s) to be replaced by a new one with its name", name, id)
-	if err := ms.Commits.Note(ctx, model.AuditAdmin, note); err != nil {
+	if err := n.Note(ctx, model.AuditAdmin, note); err != nil {
 		return err
 	}
-	err := ms.Router.Through(ctx, "replace a member", func(ctx context.Context, leader string) error {
-		return ms.Calls.Call(ctx, leader, pathReplace, memberRequest{Member: id}, nil)
-	})
+	err := n.callLeader(ctx, "replace a member", pathReplace, memberRequest{Member: id}, nil)
 	if err != nil {
 		return err
 	}
-	return ms.Commits.ReadIndex(ctx)
+	return n.ReadIndex(ctx)
 }
 
-func (ms *Members) answerReplace(ctx context.Context, _ string, body []byte) (any, error) {
-	var r memberRequest
-	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the member request: %w", err)
-	}
-	if err := ms.checkSilent(ctx, r.Member); err != nil { // the leader may reach a member that the asker cannot
+func (n *Node) answerReplace(ctx context.Context, _ string, r memberRequest) (any, error) {
+	if err := n.checkSilent(ctx, r.Member); err != nil { // the leader may reach a member that the asker cannot
 		return nil, err
 	}
-	return struct{}{}, ms.removeHere(ctx, r.Member)
+	return struct{}{}, n.removeHere(ctx, r.Member)
 }

@@ -51,29 +51,29 @@ func applicationHandlers(answer func(ctx context.Context, peer string, a applica
 
 // withRole returns the applicant in the role that it gets. A recorded member keeps its role, so a repeated request
 // has the same result, and an observer that has lost its log gets no vote. The caller holds lockChanges.
-func (ms *Members) withRole(a application) (model.Member, error) {
+func (n *Node) withRole(a application) (model.Member, error) {
 	m := a.Member
-	record, err := ms.recordOf(m.ID)
+	record, err := n.recordOf(m.ID)
 	if errors.Is(err, fsm.ErrNotFound) {
-		m.Observer = m.Observer || a.MaxVoters > 0 && len(ms.Raft.Voters()) >= a.MaxVoters
+		m.Observer = m.Observer || a.MaxVoters > 0 && len(n.raft.Voters()) >= a.MaxVoters
 		return m, nil
 	}
 	m.Observer = record.Observer
 	return m, err
 }
 
-func (ms *Members) recordOf(id string) (m model.Member, err error) {
-	return fsm.Find(ms.Store, (*fsm.View).Member, id)
+func (n *Node) recordOf(id string) (m model.Member, err error) {
+	return fsm.Find(n.Store, (*fsm.View).Member, id)
 }
 
-// AwaitRole waits until this member's own record has arrived, and reports whether it is an observer. The member
+// awaitRole waits until this member's own record has arrived, and reports whether it is an observer. The member
 // must not report itself earlier, or it would overwrite the role that the leader chose. A voter also waits for its
 // vote, which the others can commit before it arrives here.
-func (ms *Members) AwaitRole(ctx context.Context) (observer bool, err error) {
+func (n *Node) awaitRole(ctx context.Context) (observer bool, err error) {
 	for {
-		switch record, err := ms.recordOf(ms.Self.ID); {
+		switch record, err := n.recordOf(n.Self.ID); {
 		case errors.Is(err, fsm.ErrNotFound):
-		case err != nil, record.Observer, slices.Contains(ms.Raft.Voters(), ms.Self.ID):
+		case err != nil, record.Observer, slices.Contains(n.raft.Voters(), n.Self.ID):
 			return record.Observer, err
 		}
 		if !sleep.For(ctx, 5*time.Millisecond) {

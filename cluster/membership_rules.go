@@ -96,8 +96,8 @@ func checkKey(v *fsm.View, m model.Member, key string, c model.Cluster) error {
 
 // checkEnrolled returns an error if m has a certificate but no enrolment. This keeps out members that were
 // removed at an older protocol level, which did not record removals.
-func (ms *Members) checkEnrolled(v *fsm.View, m model.Member, c model.Cluster) error {
-	if _, there := ms.Raft.Server(m.ID); there || fsm.Gate(fsm.OpMemberEnrol, c) != nil {
+func (n *Node) checkEnrolled(v *fsm.View, m model.Member, c model.Cluster) error {
+	if _, there := n.raft.Server(m.ID); there || fsm.Gate(fsm.OpMemberEnrol, c) != nil {
 		return nil
 	}
 	e, err := v.Enrolment(m.ID)
@@ -127,11 +127,11 @@ func checkUnexpired(v *fsm.View, e model.Enrolment, now time.Time) error {
 }
 
 // checkVersion returns an error if a joiner's version is incompatible with the cluster's.
-func (ms *Members) checkVersion(m model.Member, c model.Cluster) error {
-	if err := tooOld(m, c); err != nil || ms.MayJoin == nil {
+func (n *Node) checkVersion(m model.Member, c model.Cluster) error {
+	if err := tooOld(m, c); err != nil || n.MayJoin == nil {
 		return err
 	}
-	if err := ms.MayJoin(c.Version, m.Version); err != nil {
+	if err := n.MayJoin(c.Version, m.Version); err != nil {
 		return model.Problemf(model.Refused, "join: %s: %w", m.Name, err)
 	}
 	return nil

@@ -24,7 +24,7 @@ const (
 // NewJoinToken creates a token that is valid for ttl and for the given number of uses. Zero values select the
 // defaults: one hour and ten uses. The token holds a secret and the API CA's fingerprint, which the joiner
 // uses to verify the server. The cluster stores only the hash of the secret.
-func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error) {
+func (n *Node) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error) {
 	if ttl < 0 || ttl > maxTokenTTL {
 		return "", expires, model.Problemf(model.Malformed, "make a join token: invalid ttl %s: choose a ttl of up to %s", ttl, maxTokenTTL)
 	}
@@ -33,7 +33,7 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 	}
 	var record model.Cluster
 	var cas model.Authorities
-	err = ms.Store.View(func(v *fsm.View) (err error) {
+	err = n.Store.View(func(v *fsm.View) (err error) {
 		if record, err = v.Cluster(); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 		return "", expires, err
 	}
 	for _, c := range commands {
-		a, err := ms.Commits.Propose(ctx, c)
+		a, err := n.Propose(ctx, c)
 		if err == nil && errors.Is(a.Err(), fsm.ErrConflict) {
 			err = model.Problemf(model.Conflict, "the API CA was retired in the meantime: try again")
 		}
@@ -90,8 +90,8 @@ func actorName(ctx context.Context) string {
 }
 
 // RevokeJoinToken revokes a join token by name. Joiners that enrolled with it can no longer be added.
-func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
-	all, err := fsm.Read(ms.Store, (*fsm.View).JoinTokens)
+func (n *Node) RevokeJoinToken(ctx context.Context, name string) error {
+	all, err := fsm.Read(n.Store, (*fsm.View).JoinTokens)
 	if err != nil {
 		return fmt.Errorf("revoke a join token: %w", err)
 	}
@@ -99,7 +99,7 @@ func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
 	if i < 0 {
 		return model.Problemf(model.NotFound, "there is no join token %q: `theseus system ha join-tokens` lists them", name).About("tokens", name)
 	}
-	a, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpInviteRevoke, fsm.InviteRevoke{Hash: all[i].Hash}))
+	a, err := n.Propose(ctx, fsm.New(fsm.OpInviteRevoke, fsm.InviteRevoke{Hash: all[i].Hash}))
 	if err = errors.Join(err, a.Err()); err != nil {
 		return fmt.Errorf("revoke join token %s: %w", name, err)
 	}

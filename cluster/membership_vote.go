@@ -6,69 +6,66 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
 // SetRole gives a member, by ID or name, a vote or takes it away. A leader hands over first. Repeating the call
 // completes a change that was interrupted.
-func (ms *Members) SetRole(ctx context.Context, member string, observer bool) error {
+func (n *Node) SetRole(ctx context.Context, member string, observer bool) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := ms.Commits.ReadIndex(ctx); err != nil {
+	if err := n.ReadIndex(ctx); err != nil {
 		return err
 	}
-	id, err := ms.resolve(member)
+	id, err := n.resolve(member)
 	if err != nil {
 		return err
 	}
 	c := fsm.MemberRole{ID: id, Observer: observer}
-	if changes, err := ms.checkRole(ctx, c); err != nil || !changes {
+	if changes, err := n.checkRole(ctx, c); err != nil || !changes {
 		return err
 	}
 	role := "a voter"
 	if observer {
 		role = "an observer"
 	}
-	if err := ms.Commits.Note(ctx, model.AuditAdmin, fmt.Sprintf("asked for member %s (%s) to become %s", member, id, role)); err != nil {
+	if err := n.Note(ctx, model.AuditAdmin, fmt.Sprintf("asked for member %s (%s) to become %s", member, id, role)); err != nil {
 		return err
 	}
-	if leader, _ := ms.Raft.Leader(); leader == id && observer {
-		if err := ms.HandOver(ctx, ""); err != nil {
+	if leader, _ := n.raft.Leader(); leader == id && observer {
+		if err := n.HandOver(ctx, ""); err != nil {
 			return fmt.Errorf("take the leader's vote: %w", err)
 		}
 	}
-	return ms.askForRole(ctx, c)
+	return n.askForRole(ctx, c)
 }
 
 // voteAgrees reports whether Raft's configuration already has the member in that role.
-func (ms *Members) voteAgrees(c fsm.MemberRole) bool {
-	s, there := ms.Raft.Server(c.ID)
+func (n *Node) voteAgrees(c fsm.MemberRole) bool {
+	s, there := n.raft.Server(c.ID)
 	return there && s.Voter != c.Observer
 }
 
-func (ms *Members) askForRole(ctx context.Context, c fsm.MemberRole) error {
-	return ms.Router.Through(ctx, "change a member's role", func(ctx context.Context, leader string) error {
-		return ms.Calls.Call(ctx, leader, pathRole, c, nil)
-	})
+func (n *Node) askForRole(ctx context.Context, c fsm.MemberRole) error {
+	return n.callLeader(ctx, "change a member's role", pathRole, c, nil)
 }
 
 // checkRole returns an error if a change of role is not safe now. changes is false if the member has that role.
-func (ms *Members) checkRole(ctx context.Context, c fsm.MemberRole) (changes bool, err error) {
-	m, err := ms.recordOf(c.ID)
-	s, there := ms.Raft.Server(c.ID)
+func (n *Node) checkRole(ctx context.Context, c fsm.MemberRole) (changes bool, err error) {
+	m, err := n.recordOf(c.ID)
+	s, there := n.raft.Server(c.ID)
 	if !there || errors.Is(err, fsm.ErrNotFound) {
 		return false, model.Problemf(model.Conflict, "member %s is joining or being removed: wait until that has ended", c.ID)
 	}
 	if err != nil || m.Observer == c.Observer && s.Voter != c.Observer {
 		return false, err
 	}
-	if err := ms.Store.View(rolesFrozen); err != nil {
+	if err := n.Store.View(rolesFrozen); err != nil {
 		return false, err
 	}
-	alive := ms.Health.Alive(ctx)
-	voters := slices.DeleteFunc(ms.Raft.Voters(), func(id string) bool { return id == c.ID })
+	alive := n.alive(ctx)
+	voters := slices.DeleteFunc(n.raft.Voters(), func(id string) bool { return id == c.ID })
 	if !c.Observer {
 		voters = append(voters, c.ID)
 	}
@@ -104,59 +101,55 @@ func rolesFrozen(v *fsm.View) error {
 	return MembershipFrozen(v)
 }
 
-func (ms *Members) answerRole(ctx context.Context, _ string, body []byte) (any, error) {
-	var c fsm.MemberRole
-	if err := strictjson.Decode(body, &c); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the change of role: %w", err)
-	}
-	return struct{}{}, ms.setRoleHere(ctx, c)
+func (n *Node) answerRole(ctx context.Context, _ string, c fsm.MemberRole) (any, error) {
+	return struct{}{}, n.setRoleHere(ctx, c)
 }
 
-func (ms *Members) setRoleHere(ctx context.Context, c fsm.MemberRole) error {
-	if !ms.Raft.Leading() {
-		return ms.Raft.NotLeader()
+func (n *Node) setRoleHere(ctx context.Context, c fsm.MemberRole) error {
+	if !n.raft.Leading() {
+		return n.raft.NotLeader()
 	}
-	if c.Observer && c.ID == ms.Self.ID {
-		return model.Problemf(model.Conflict, "%s has become the leader meanwhile: try again", ms.Self.Name)
+	if c.Observer && c.ID == n.Self.ID {
+		return model.Problemf(model.Conflict, "%s has become the leader meanwhile: try again", n.Self.Name)
 	}
-	release, err := ms.lockChanges(ctx)
+	release, err := n.lockChanges(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if changes, err := ms.checkRole(ctx, c); err != nil || !changes {
+	if changes, err := n.checkRole(ctx, c); err != nil || !changes {
 		return err
 	}
-	if ms.voteAgrees(c) {
-		return ms.recordRole(ctx, c)
+	if n.voteAgrees(c) {
+		return n.recordRole(ctx, c)
 	}
 	if !c.Observer {
-		return ms.promote(ctx, c.ID)
+		return n.promote(ctx, c.ID)
 	}
-	if err := ms.recordRole(ctx, c); err != nil {
+	if err := n.recordRole(ctx, c); err != nil {
 		return err
 	}
-	return ms.Raft.Demote(ctx, "remove the vote of "+c.ID, c.ID)
+	return n.raft.Demote(ctx, "remove the vote of "+c.ID, c.ID)
 }
 
 // promote gives an observer a vote once it has caught up, and has the keys of a voter.
-func (ms *Members) promote(ctx context.Context, id string) error {
-	if err := ms.Commits.AwaitMember(ctx, id); err != nil {
+func (n *Node) promote(ctx context.Context, id string) error {
+	if err := n.awaitMember(ctx, id); err != nil {
 		return model.Problemf(model.Conflict, "the member has not caught up (%v): see `theseus system ha peers`, and try again", err)
 	}
-	if err := ms.Entrust(ctx, id); err != nil {
+	if err := n.entrust(ctx, id); err != nil {
 		return fmt.Errorf("give the member the key of the API's CA: %w", err)
 	}
-	if err := ms.recordRole(ctx, fsm.MemberRole{ID: id}); err != nil {
+	if err := n.recordRole(ctx, fsm.MemberRole{ID: id}); err != nil {
 		return err
 	}
-	s, _ := ms.Raft.Server(id)
+	s, _ := n.raft.Server(id)
 	s.Voter = true
-	return ms.Raft.Add(ctx, "give "+id+" a vote", s)
+	return n.raft.Add(ctx, "give "+id+" a vote", s)
 }
 
-func (ms *Members) recordRole(ctx context.Context, c fsm.MemberRole) error {
-	a, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRole, c))
+func (n *Node) recordRole(ctx context.Context, c fsm.MemberRole) error {
+	a, err := n.Propose(ctx, fsm.New(fsm.OpMemberRole, c))
 	if err != nil {
 		return err
 	}

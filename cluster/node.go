@@ -4,27 +4,46 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/store/authz"
 )
 
 // Unjoined is the message, with a remedy, for a member that is still waiting to be added.
 const Unjoined = "it waits for the leader to add it and to send it the records. If there is no leader, start the members that are down; " + consensus.RecoverHint
 
-// Node is one member of the cluster. It delegates the work to its parts.
+// Node is one member of the cluster.
 type Node struct {
 	Config
-	port    *port.Port
-	calls   *port.Calls
-	raft    *consensus.Raft
-	health  *Health
-	commits *Committer
-	members *Members
-	cas     *Authority
-	clock   *ClockWatch
+	port   *port.Port
+	calls  *port.Calls
+	raft   *consensus.Raft
+	router *Router
+
+	// Writes and reads; see commit.go.
+	rules       authz.Table
+	refused     port.Tally
+	reads       *Rounds[position] // batches this member's reads
+	leaderReads *Rounds[position] // on the leader, batches the reads of all members
+
+	// The view of the members; see health.go.
+	began      time.Time // when this process started or last re-executed
+	notices    notices   // failures reported by other members
+	silence    silence
+	terms      terms
+	pings      singleflight.Group // the pings of search, by member
+	leaderless atomic.Pointer[leaderless]
+	removed    atomic.Bool // this member was notified of its removal
+	stranger   atomic.Bool // a leader has refused this member as a non-member
+
+	changing   chan struct{}          // semaphore, held while the leader adds or removes a member
+	clockIssue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
 
 	lifetime context.Context // cancelled by Close
 	cancel   context.CancelFunc
@@ -55,7 +74,9 @@ func Open(ctx context.Context, c Config) (*Node, error) {
 // start starts Raft and then accepts connections. Until then, the kernel queues them.
 func start(c Config, b startup) (*Node, error) {
 	c.Keys.Known = c.keyLookup(b.peers)
-	n := &Node{Config: c, port: port.New(c.Listener, c.Keys, c.Log)}
+	n := &Node{Config: c, port: port.New(c.Listener, c.Keys, c.Log), rules: authz.NewTable(), changing: make(chan struct{}, 1)}
+	n.reads, n.leaderReads = RoundsOf(n.catchUp), RoundsOf(n.readHere)
+	n.removed.Store(b.removed)
 	n.lifetime, n.cancel = context.WithCancel(context.Background())
 	raft := consensus.Config{Store: c.Store, Self: c.Self, Port: n.port, Dir: c.Dir, Barred: b.joining, Log: c.Log}
 	if c.wrapLog != nil {
@@ -67,30 +88,20 @@ func start(c Config, b startup) (*Node, error) {
 		n.port.Close()
 		return nil, err
 	}
-	n.connect(b)
+	n.began = time.Now()
+	n.calls = port.NewCalls(n.port, c.Self, n.raft, c.Traces, c.Log)
+	n.router = &Router{Self: c.Self.ID, view: n, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
+	n.answerCalls()
 	n.running.Go(func() { n.port.Run(n.raft.AdmitRaft) })
 	n.running.Go(n.calls.Serve)
-	n.running.Go(func() { n.health.Run(n.lifetime) })
-	n.running.Go(func() { n.members.Run(n.lifetime) })
-	n.running.Go(func() { n.members.RecordRecoveredRole(n.lifetime, n.Dir) })
-	n.running.Go(func() { n.cas.Run(n.lifetime) })
+	n.running.Go(func() { n.watchHealth(n.lifetime) })
+	n.running.Go(func() { n.forgetRemoved(n.lifetime) })
+	n.running.Go(func() { n.recordRecoveredRole(n.lifetime) })
+	n.running.Go(func() { n.maintainCAs(n.lifetime) })
 	if err := n.raft.ElectAlone(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
-}
-
-// connect wires up the parts, lowest layer first.
-func (n *Node) connect(b startup) {
-	c, self := n.Config, n.Self
-	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
-	n.health = New(HealthConfig{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
-	router := &Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
-	n.commits = NewCommitter(CommitConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
-	n.cas = NewAuthority(AuthorityConfig{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
-	n.members = NewMembers(MembershipConfig{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
-		Store: c.Store, Self: self, MayJoin: c.MayJoin, Entrust: n.cas.Entrust, Log: c.Log})
-	n.clock = &ClockWatch{ClockConfig: ClockConfig{Keys: c.Keys, Raft: n.raft, Store: c.Store, Self: self.ID, Log: c.Log}}
 }
 
 // Park stops accepting members' connections but leaves the listener open, so that the kernel queues
@@ -113,15 +124,15 @@ func (n *Node) Close() error {
 // Run renews this member's certificates and keeps its recorded address current, until ctx is done.
 func (n *Node) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	wg.Go(func() { n.members.TellAddress(ctx) })
+	wg.Go(func() { n.tellAddress(ctx) })
 	defer wg.Wait()
 	for {
-		n.clock.Check(ctx)
+		n.checkClock(ctx)
 		next := clockEvery
 		if len(n.Issues()) > 0 {
 			next = clockSoon
 		}
-		if err := n.cas.Renew(ctx); err != nil {
+		if err := n.renewCertificates(ctx); err != nil {
 			n.Log.Error("could not renew the certificates of this member", "error", err)
 		}
 		if !sleep.For(ctx, next) {

@@ -94,7 +94,7 @@ func TestObserver_NotInQuorum(t *testing.T) {
 	h := newCluster(t, 2)
 	h.observe("o")
 	h.members[1].kill()
-	err := h.members[0].node.members.Removable(h.ctx(), h.members[2].self.ID)
+	err := h.members[0].node.checkRemovable(h.ctx(), h.members[2].self.ID)
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "of the 2 remaining voters only 1 answer") {
 		t.Errorf("remove the observer without a quorum: %v", err)
 	}
@@ -111,7 +111,7 @@ func TestJoin_UndoneIfUpgradeStartsMeanwhile(t *testing.T) {
 	must(t, n.raft.Add(h.ctx(), "add it", consensus.Server{ID: joiner.ID, Address: joiner.Raft}))
 	h.inUpgrade(model.PhaseRolling)
 
-	err := n.members.PutOnRecord(h.ctx(), joiner)
+	err := n.putOnRecord(h.ctx(), joiner)
 
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "frozen") {
 		t.Errorf("got %v", err)

@@ -20,7 +20,7 @@ func TestPeers_BusyMemberIsOnline(t *testing.T) {
 		case <-time.After(PingLimit + PingLimit/2):
 		case <-ctx.Done():
 		}
-		return busy.health.Pong(), nil
+		return busy.pong(), nil
 	})
 	peers, err := h.members[0].node.Peers(h.ctx())
 	must(t, err)

@@ -52,7 +52,7 @@ func TestReadIndex_DeposedLeader(t *testing.T) {
 		for _, m := range h.members {
 			if m != leader {
 				m.node.Handle(PathPing, func(context.Context, json.RawMessage) (any, error) {
-					p := m.node.health.Pong()
+					p := m.node.pong()
 					p.Term += by
 					return p, nil
 				})

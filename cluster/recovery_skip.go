@@ -15,7 +15,7 @@ import (
 )
 
 // SkipEntry skips the log entry named by datadir.AskToSkip, if any. The data directory must be locked, with
-// nothing in it open. Skip resumes after a crash.
+// nothing in it open. It resumes after a crash.
 func SkipEntry(dir string, log *slog.Logger) error {
 	e, some, err := datadir.ToSkip(dir)
 	if err != nil || !some {

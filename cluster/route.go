@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The code in route*.go forwards requests to the leader. It holds a request while leadership moves, and
+// This file forwards requests to the leader. It holds a request while leadership moves, and
 // gives up on a leader that goes silent without closing its connections, as a suspended or
 // disconnected one does.
 //
@@ -50,34 +50,24 @@ func unanswered(ctx context.Context, err error) bool {
 	return ctx.Err() != nil && errors.Is(err, ctx.Err()) && model.KindOf(err) == ""
 }
 
-// RouterRaft is the local view of leadership.
-type RouterRaft interface {
+// leaderView is what a router asks its Node. Tests replace it to play a leader that moves or hangs.
+type leaderView interface {
 	Leader() (id string, known bool)
-	// Leadership returns a channel that is closed at the next change of leader.
 	Leadership() <-chan struct{}
 	Voters() []string
-}
-
-// Patient is a Raft whose timeouts grow with the cluster.
-type Patient interface {
-	// Grace returns how much longer than in a small cluster this member waits for the leader.
-	Grace() time.Duration
-}
-
-// RouterHealth pings a silent leader, and explains why there is none.
-type RouterHealth interface {
 	Ping(ctx context.Context, member string) error
 	NoLeader() string
+	// grace returns how much longer than in a small cluster this member waits for the leader.
+	grace() time.Duration
 }
 
 // Router finds the leader for one member.
 type Router struct {
-	Self   string // the id of this member
-	Raft   RouterRaft
-	Health RouterHealth
-	Hint   string          // the member to try first while no leader is known; may be empty
-	Life   context.Context // cancelling it fails all waiting requests
-	Hold   time.Duration   // replaces HoldLimit unless it is 0; tests raise it
+	Self string // the id of this member
+	view leaderView
+	Hint string          // the member to try first while no leader is known; may be empty
+	Life context.Context // cancelling it fails all waiting requests
+	Hold time.Duration   // replaces HoldLimit unless it is 0; tests raise it
 }
 
 // Limit returns how long a write or a consistent read waits for a leader.
@@ -109,12 +99,12 @@ func (q request) stopping() error {
 
 func (r *Router) through(ctx context.Context, q request, try func(ctx context.Context, leader string) error) error {
 	s := search{Router: r}
-	if _, known := r.Raft.Leader(); !known {
+	if _, known := r.view.Leader(); !known {
 		s.hint = r.Hint
 	}
 	for pause, since := time.Millisecond, time.Now(); ; pause = nextPause(pause, time.Since(since)) {
-		changed := r.Raft.Leadership()
-		led, _ := r.Raft.Leader() // read before choosing the target, so that no change is missed
+		changed := r.view.Leadership()
+		led, _ := r.view.Leader() // read before choosing the target, so that no change is missed
 		target := s.next()
 		err := r.attempt(ctx, target, led, try)
 		if !retryable(err) && !unanswered(ctx, err) {
@@ -140,7 +130,7 @@ func (r *Router) gaveUp(ctx context.Context, q request, last error) error {
 		return ctx.Err()
 	}
 	const peers = "see which members are up with `theseus system ha peers`"
-	switch why := r.Health.NoLeader(); {
+	switch why := r.view.NoLeader(); {
 	case why != "" && q.writes:
 		return model.Problemf(model.Unavailable, "%s: the request may have been carried out; check before you try again: %s", q.what, why)
 	case why != "":
@@ -172,8 +162,8 @@ func (r *Router) attempt(ctx context.Context, target, led string, try func(conte
 func (r *Router) watchTarget(ctx context.Context, target, led string) error {
 	heard := make(chan error, 1) // ping in the background, to notice an election meanwhile
 	for tick := time.After(r.firstPing()); ; {
-		changed := r.Raft.Leadership()
-		if now, known := r.Raft.Leader(); known && now != led && now != target {
+		changed := r.view.Leadership()
+		if now, known := r.view.Leader(); known && now != led && now != target {
 			return &port.NotLeaderError{Leader: now, Cause: errors.New("another member is now the leader")}
 		}
 		select {
@@ -196,12 +186,7 @@ const pingInterval = time.Second
 
 // firstPing returns the delay of a request's first ping. A ping needs a second connection, and the handshakes of many members
 // would slow a busy leader further.
-func (r *Router) firstPing() time.Duration {
-	if p, is := r.Raft.(Patient); is {
-		return pingInterval + p.Grace()
-	}
-	return pingInterval
-}
+func (r *Router) firstPing() time.Duration { return pingInterval + r.view.grace() }
 
 // silentLimit is the timeout for that ping. It is long enough for a busy member.
 const silentLimit = 3 * time.Second
@@ -210,7 +195,7 @@ const silentLimit = 3 * time.Second
 func (r *Router) checkReachable(ctx context.Context, member string) error {
 	ctx, cancel := context.WithTimeout(ctx, silentLimit)
 	defer cancel()
-	err := r.Health.Ping(ctx, member)
+	err := r.view.Ping(ctx, member)
 	if _, ok := errors.AsType[*port.UnreachableError](err); ok {
 		return err
 	}
@@ -233,11 +218,11 @@ func (s *search) next() string {
 		s.hint = ""
 		return id
 	}
-	if id, ok := s.Raft.Leader(); ok && id != s.failed {
+	if id, ok := s.view.Leader(); ok && id != s.failed {
 		return id
 	}
 	s.failed = ""
-	voters := s.Raft.Voters()
+	voters := s.view.Voters()
 	if len(voters) == 0 {
 		return s.Self
 	}
@@ -253,7 +238,7 @@ func (s *search) learn(target string, err error) bool {
 		s.failed = "" // the member is elected but not ready yet: retry it, because the next voter may be the dead former leader
 	}
 	if !errors.As(err, &moved) || moved.Leader == "" || moved.Leader == target || s.hops > 2 ||
-		!slices.Contains(s.Raft.Voters(), moved.Leader) {
+		!slices.Contains(s.view.Voters(), moved.Leader) {
 		s.hops = 0
 		return false
 	}

@@ -15,17 +15,17 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// fakeCluster implements Raft and Health, with a settable leader and silent member.
+// fakeCluster is a leaderView, with a settable leader and silent member.
 type fakeCluster struct {
 	mu       sync.Mutex // guards the fields below
 	leader   string
 	silent   string
 	noLeader string // the result of NoLeader
 	changed  chan struct{}
-	grace    time.Duration
+	patience time.Duration
 }
 
-func (p *fakeCluster) Grace() time.Duration { return p.grace }
+func (p *fakeCluster) grace() time.Duration { return p.patience }
 
 func (p *fakeCluster) Voters() []string { return []string{"a", "b", "c"} }
 func (p *fakeCluster) NoLeader() string { return p.noLeader }
@@ -64,7 +64,7 @@ func (p *fakeCluster) setLeader(id string) {
 func (p *fakeCluster) send(t *testing.T, try func(ctx context.Context, leader string) error) (tried []string, err error) {
 	t.Helper()
 	p.changed = make(chan struct{})
-	r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
+	r := Router{Self: "c", view: p, Life: t.Context()}
 	err = r.Through(t.Context(), "do it", func(ctx context.Context, leader string) error {
 		tried = append(tried, leader)
 		return try(ctx, leader)
@@ -126,7 +126,7 @@ func TestRouter_DoesNotRetryRefusal(t *testing.T) {
 func TestRouter_CallDuringShutdown(t *testing.T) {
 	lifetime, end := context.WithCancel(t.Context())
 	p := &fakeCluster{changed: make(chan struct{})}
-	r := Router{Self: "c", Raft: p, Health: p, Life: lifetime}
+	r := Router{Self: "c", view: p, Life: lifetime}
 	err := r.Through(t.Context(), "do it", func(context.Context, string) error {
 		end()
 		return &port.NotLeaderError{Cause: errors.New("no leader")}
@@ -140,7 +140,7 @@ func TestRouter_CallDuringShutdown(t *testing.T) {
 func TestTimeout_OnlyWritesWarnOfUnknownOutcome(t *testing.T) {
 	for _, why := range []string{"", "there is no leader: b does not answer"} {
 		p := &fakeCluster{changed: make(chan struct{}), noLeader: why}
-		r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
+		r := Router{Self: "c", view: p, Life: t.Context()}
 		for writes, send := range map[bool]func(context.Context, string, func(context.Context, string) error) error{true: r.Through, false: r.Read} {
 			ctx, cancel := context.WithDeadline(t.Context(), time.Now()) // already expired
 			err := send(ctx, "do it", func(context.Context, string) error { return &port.NotLeaderError{Cause: errors.New("no leader")} })
@@ -155,7 +155,7 @@ func TestTimeout_OnlyWritesWarnOfUnknownOutcome(t *testing.T) {
 // This member is the leader and its disk hangs. The write may still be applied later.
 func TestTimeout_LocalWriteWarnsOfUnknownOutcome(t *testing.T) {
 	p := &fakeCluster{leader: "c", changed: make(chan struct{})}
-	r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
+	r := Router{Self: "c", view: p, Life: t.Context()}
 	ctx, cancel := context.WithDeadline(t.Context(), time.Now())
 	defer cancel()
 	err := r.Through(ctx, "do it", func(ctx context.Context, _ string) error {
@@ -186,7 +186,7 @@ func TestRouter_RetriesElectedMember(t *testing.T) {
 func TestLeaderHint_UsedOnlyIfLeaderUnknown(t *testing.T) {
 	for leader, want := range map[string]string{"": "b", "a": "a"} {
 		p := &fakeCluster{leader: leader, changed: make(chan struct{})}
-		r := Router{Self: "c", Raft: p, Health: p, Hint: "b", Life: t.Context()}
+		r := Router{Self: "c", view: p, Hint: "b", Life: t.Context()}
 		err := r.Through(t.Context(), "do it", func(_ context.Context, tried string) error {
 			if tried != want {
 				t.Errorf("leader %q: tried %s", leader, tried)
@@ -218,7 +218,7 @@ func TestThrough_BacksOffInLongOutage(t *testing.T) {
 
 func TestThrough_FirstPingWaitsForGrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &fakeCluster{leader: "a", silent: "a", grace: 5 * time.Second}
+		p := &fakeCluster{leader: "a", silent: "a", patience: 5 * time.Second}
 		began := time.Now()
 		var abandoned time.Duration
 		_, err := p.send(t, func(ctx context.Context, leader string) error {
@@ -229,7 +229,7 @@ func TestThrough_FirstPingWaitsForGrace(t *testing.T) {
 			abandoned = time.Since(began)
 			return ctx.Err()
 		})
-		if err != nil || abandoned != pingInterval+p.grace {
+		if err != nil || abandoned != pingInterval+p.patience {
 			t.Errorf("the first attempt was abandoned after %s; error %v", abandoned, err)
 		}
 	})

@@ -55,17 +55,13 @@ func (c Config) prepare(ctx context.Context) (b startup, err error) {
 	if b.removed, err = datadir.WasRemoved(c.Dir); err != nil {
 		return b, err
 	}
-	return b, c.issuer().Complete()
-}
-
-func (c Config) issuer() Issuer {
-	return Issuer{Store: c.Store, Keys: c.Keys, Self: c.Self, Hosts: c.Hosts}
+	return b, c.completeCertificates()
 }
 
 // bootstrap creates a cluster of this member alone, and its API CA.
 func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
 	if fsm.Gate(fsm.OpAuthorityPut, init.Cluster) == nil {
-		commands, err := c.issuer().Found(init.Cluster.ID)
+		commands, err := c.foundingCommands(init.Cluster.ID)
 		if err != nil {
 			return err
 		}
@@ -119,10 +115,10 @@ func (n *Node) finishStartup(ctx context.Context, b startup) error {
 func (n *Node) joinCluster(ctx context.Context, peers []pki.JoinPeer) error {
 	ctx, cancel := context.WithTimeout(ctx, JoinLimit)
 	defer cancel()
-	err := Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log, MaxVoters: n.MaxVoters}.Join(ctx, peers)
+	err := n.askToBeAdded(ctx, peers)
 	if err == nil && !n.Self.Observer {
 		var observer bool
-		if observer, err = n.members.AwaitRole(ctx); observer && n.MaxVoters > 0 {
+		if observer, err = n.awaitRole(ctx); observer && n.MaxVoters > 0 {
 			n.Log.Info("this member is an observer, because the cluster has enough voters", "max-voters", n.MaxVoters)
 		}
 	}
