@@ -9,16 +9,9 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/cluster"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
-
-// Records reads this member's copy of the users and tokens.
-type Records interface {
-	View(read func(*fsm.View) error) error
-	// Applied returns the index of the last applied command.
-	Applied() uint64
-	Fault() error
-}
 
 // Cluster proposes commands and makes consistent reads.
 type Cluster interface {
@@ -29,7 +22,7 @@ type Cluster interface {
 
 // Config holds the dependencies of a Control.
 type Config struct {
-	Records Records
+	Records *store.Store
 	Cluster Cluster
 	Pass    func(secret string) (model.Pass, bool) // returns the permissions of the migration that holds secret
 	Through string                                 // the name of this member, for the audit trail

@@ -11,9 +11,6 @@ import (
 
 // patching adds the state of all hosts together, unless none is enabled.
 func (s scrape) patching(from Sources) {
-	if from.Patching == nil {
-		return
-	}
 	p, err := from.Patching(time.Now())
 	if err != nil || !p.InUse() { // readiness reports a failed read
 		return

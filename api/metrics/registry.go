@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -52,12 +51,12 @@ type Sources struct {
 	Process Process
 	Cluster Cluster
 	Status  Status
-	Records ledger.Records // optional
+	Records fsm.Viewer
 	// Checks returns whether each readiness condition holds.
 	Checks func() map[string]bool
-	// Restart, if set, returns the latest rolling restart of the members, or nil.
+	// Restart returns the latest rolling restart of the members, or nil.
 	Restart func() (*model.Job, error)
-	// Patching is optional.
+	// Patching returns the state of all hosts together.
 	Patching func(now time.Time) (model.Patching, error)
 }
 
@@ -135,7 +134,6 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 		s.hostsOut(f)
 		s.runs(f)
 	}
-	if o.Records != nil { // a failed read leaves these values absent, and readiness reports it
-		_ = o.Records.View(func(v *fsm.View) error { return errors.Join(s.backups(v), s.troubles(v), s.holds(v)) })
-	}
+	// A failed read leaves these values absent, and readiness reports it.
+	_ = o.Records.View(func(v *fsm.View) error { return errors.Join(s.backups(v), s.troubles(v), s.holds(v)) })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -38,6 +39,11 @@ func (s scripted) Quorum() (there, known bool)      { return s.quorum, s.asked }
 func (s scripted) Size() (store.Size, error)        { return s.size, s.broken }
 func (s scripted) Figures() (report.Figures, error) { return s.figures, s.broken }
 
+func (scripted) View(func(*fsm.View) error) error { return errUnscripted }
+
+// errUnscripted fails the reads whose metrics other tests cover.
+var errUnscripted = errors.New("not scripted")
+
 func at(seconds int) time.Time { return time.Unix(1_800_000_000+int64(seconds), 0) }
 
 // scraped returns a scrape without the Go and process metrics.
@@ -59,7 +65,10 @@ func scraped(t *testing.T, r *Registry) string {
 func opened(s scripted) *Registry {
 	r := New()
 	r.Open(Sources{Self: model.Member{ID: "1", Name: "n1", Version: "1.1.0", Image: "sha256:ab"}, Process: s, Cluster: s, Status: s,
-		Checks: func() map[string]bool { return map[string]bool{"store": true, "leader": s.state.Leader != ""} }})
+		Records:  s,
+		Restart:  func() (*model.Job, error) { return nil, errUnscripted },
+		Patching: func(time.Time) (model.Patching, error) { return model.Patching{}, errUnscripted },
+		Checks:   func() map[string]bool { return map[string]bool{"store": true, "leader": s.state.Leader != ""} }})
 	return r
 }
 

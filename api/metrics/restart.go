@@ -4,9 +4,6 @@ import "github.com/theseusd/theseus/model"
 
 // restart adds the latest rolling restart of the members.
 func (s scrape) restart(last func() (*model.Job, error)) {
-	if last == nil {
-		return
-	}
 	j, err := last()
 	if err != nil {
 		return
