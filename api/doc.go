@@ -9,6 +9,7 @@
 // The files, by the start of their names:
 //
 //   - gate, confirm, guards, errors: what happens before and after a handler.
+//   - info, users, keys, jobs, notifications, health: the routes of that name.
 //   - uploads, upgrade, inspection, tracking, runs, history: staging a package, and checking, steering and showing a run.
 //   - services; host, steering, setup: the services; the hosts, with their blackouts, alerts and the estate file.
 //   - consensus, failover, invitations, authorities, restart: the members.

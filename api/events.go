@@ -31,33 +31,33 @@ type eventKind struct {
 }
 
 const (
-	heartbeat        = 15 * time.Second // longest time that a follower blocks
-	batch            = 256              // changes that are read at once
-	readIndexTimeout = 10 * time.Second // timeout for learning the cluster's commit index
+	eventHeartbeat  = 15 * time.Second // longest time that a follower blocks
+	eventBatch      = 256              // changes that are read at once
+	eventIndexLimit = 10 * time.Second // timeout for learning the cluster's commit index
 )
 
 // follower reads the changes for one client. It belongs to one goroutine.
 type follower struct {
 	api   *API
 	role  access.Role
-	wants func() []filter // at least one must match
-	once  bool            // do not wait for future events
-	over  bool            // set if once is true and all events have been read
-	at    position
-	queue []change
+	wants func() []eventFilter // at least one must match
+	once  bool                 // do not wait for future events
+	over  bool                 // set if once is true and all events have been read
+	at    eventPosition
+	queue []pendingChange
 	lost  string // why events that follow position f.at are missing; "" if none are
 }
 
-// change is a change that was read but not filtered yet.
-type change struct {
+// pendingChange is a change that was read but not filtered yet.
+type pendingChange struct {
 	fsm.Change
 	entry fsm.FeedEntry
-	at    position // the position after this change
+	at    eventPosition // the position after this change
 }
 
 // follow returns a follower that resumes after a position, or starts now if after is nil.
-func (a *API) follow(ctx context.Context, role access.Role, after *position, wants func() []filter) (*follower, error) {
-	f := &follower{api: a, role: role, wants: wants, at: position{index: a.Store.Applied()}}
+func (a *API) follow(ctx context.Context, role access.Role, after *eventPosition, wants func() []eventFilter) (*follower, error) {
+	f := &follower{api: a, role: role, wants: wants, at: eventPosition{index: a.Store.Applied()}}
 	if after == nil {
 		return f, nil
 	}
@@ -65,7 +65,7 @@ func (a *API) follow(ctx context.Context, role access.Role, after *position, wan
 	if f.at.index <= a.Cluster.State().Committed {
 		return f, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, readIndexTimeout)
+	ctx, cancel := context.WithTimeout(ctx, eventIndexLimit)
 	defer cancel()
 	if err := a.Cluster.ReadIndex(ctx); err != nil {
 		return nil, err
@@ -91,10 +91,10 @@ func (f *follower) next(ctx context.Context) (model.Event, error) {
 		if f.over = f.once && !more; f.over {
 			return model.Event{}, nil
 		}
-		if more && time.Since(began) < heartbeat {
+		if more && time.Since(began) < eventHeartbeat {
 			continue
 		}
-		left := time.NewTimer(heartbeat - time.Since(began))
+		left := time.NewTimer(eventHeartbeat - time.Since(began))
 		select {
 		case <-changed:
 		case <-left.C:
@@ -118,17 +118,17 @@ func (f *follower) take(ctx context.Context) (e model.Event, some bool, err erro
 		e := model.Event{ID: one.at.String(), Time: one.entry.At, Type: one.Kind, Action: string(one.Action), Key: one.Key, Principal: one.entry.By}
 		kind, known := f.kind(one.Kind)
 		if one.Kind == fsm.KindPosted {
-			known, one.Detail = f.role.Covers(access.Viewer), posted(&e, one.Detail)
+			known, one.Detail = f.role.Covers(access.Viewer), fillPosted(&e, one.Detail)
 		}
 		if !known {
 			continue
 		}
-		near := slices.DeleteFunc(f.wants(), func(w filter) bool { return one.at.index <= w.since || !w.names(e) })
+		near := slices.DeleteFunc(f.wants(), func(w eventFilter) bool { return one.at.index <= w.since || !w.names(e) })
 		if len(near) == 0 {
 			continue
 		}
 		e.Object, err = kind.object(one.Change)
-		if err != nil || slices.ContainsFunc(near, func(w filter) bool { return w.fits(e) }) {
+		if err != nil || slices.ContainsFunc(near, func(w eventFilter) bool { return w.fits(e) }) {
 			return e, true, err
 		}
 	}
@@ -158,7 +158,7 @@ func (k eventKind) object(c fsm.Change) (any, error) {
 // reset returns the event that reports a gap. The client must then reload its objects, and receives every
 // later event.
 func (f *follower) reset() model.Event {
-	f.at = position{index: f.api.Store.Applied()}
+	f.at = eventPosition{index: f.api.Store.Applied()}
 	what := model.Reset{Reason: f.lost, Read: []string{}}
 	f.queue, f.lost = nil, ""
 	for _, k := range f.api.eventKinds {
@@ -178,7 +178,7 @@ func (f *follower) read() (more bool, err error) {
 	var index uint64
 	err = f.api.Store.View(func(v *fsm.View) (err error) {
 		index = v.Index()
-		entries, err = v.Changes(f.at.after(), batch)
+		entries, err = v.Changes(f.at.after(), eventBatch)
 		return err
 	})
 	if errors.Is(err, fsm.ErrForgotten) {
@@ -196,13 +196,13 @@ func (f *follower) read() (more bool, err error) {
 
 func (f *follower) add(e fsm.FeedEntry) {
 	for i, one := range e.Changes {
-		at := position{index: e.Index, part: i + 1}
+		at := eventPosition{index: e.Index, part: i + 1}
 		if e.Index == f.at.index && at.part <= f.at.part {
 			continue
 		}
 		if at.part == len(e.Changes) {
 			at.part = 0
 		}
-		f.queue = append(f.queue, change{Change: one, entry: e, at: at})
+		f.queue = append(f.queue, pendingChange{Change: one, entry: e, at: at})
 	}
 }

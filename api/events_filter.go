@@ -8,26 +8,26 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// filter selects events, in Digital Rebar's syntax: TYPE.ACTION.KEY, where each part is * or a comma-separated
+// eventFilter selects events, in Digital Rebar's syntax: TYPE.ACTION.KEY, where each part is * or a comma-separated
 // list. A condition on a field of the object may follow.
-type filter struct {
+type eventFilter struct {
 	types, actions, keys []string                            // nil: any
 	objects              map[string]func(object []byte) bool // by type; nil: any
 	since                uint64                              // the log index at which the client registered this filter
 }
 
 // parseFilter parses a filter. Keys may contain dots: everything before the field condition is the key.
-func (a *API) parseFilter(input string) (f filter, err error) {
+func (a *API) parseFilter(input string) (f eventFilter, err error) {
 	parts := strings.SplitN(input, ".", 3)
 	if len(parts) < 3 {
-		return f, malformed(input)
+		return f, malformedFilter(input)
 	}
-	f.types, f.actions = wanted(parts[0]), wanted(parts[1])
+	f.types, f.actions = filterPart(parts[0]), filterPart(parts[1])
 	key := parts[2]
 	if name, value, some := strings.Cut(key, "="); some {
 		i := strings.LastIndex(name, ".")
 		if i < 0 {
-			return f, malformed(input)
+			return f, malformedFilter(input)
 		}
 		key = name[:i]
 		if f.objects, err = a.objectsWith(f.types, name[i+1:], value); err != nil {
@@ -35,13 +35,13 @@ func (a *API) parseFilter(input string) (f filter, err error) {
 		}
 	}
 	if parts[0] == "" || parts[1] == "" || key == "" {
-		return f, malformed(input)
+		return f, malformedFilter(input)
 	}
-	f.keys = wanted(key)
+	f.keys = filterPart(key)
 	return f, nil
 }
 
-func malformed(input string) error {
+func malformedFilter(input string) error {
 	return model.Problemf(model.Malformed, "filter %q: expected TYPE.ACTION.KEY, such as profiles.update.* or *.*.*, or TYPE.ACTION.KEY.FIELD=VALUE", input)
 }
 
@@ -66,7 +66,7 @@ func (a *API) objectsWith(types []string, name, value string) (map[string]func([
 	return fits, nil
 }
 
-func wanted(input string) []string {
+func filterPart(input string) []string {
 	all := strings.Split(input, ",")
 	if slices.Contains(all, "*") {
 		return nil
@@ -75,14 +75,14 @@ func wanted(input string) []string {
 }
 
 // names reports whether e's type, action and key match. It does not need e's object.
-func (f filter) names(e model.Event) bool {
+func (f eventFilter) names(e model.Event) bool {
 	return (f.types == nil || slices.Contains(f.types, e.Type)) &&
 		(f.actions == nil || slices.Contains(f.actions, e.Action)) &&
 		(f.keys == nil || slices.Contains(f.keys, e.Key))
 }
 
 // fits reports whether e's object matches as well.
-func (f filter) fits(e model.Event) bool {
+func (f eventFilter) fits(e model.Event) bool {
 	if f.objects == nil {
 		return true
 	}

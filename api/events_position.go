@@ -7,15 +7,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// position is a client's position in the log: after some or all of an entry's changes.
-type position struct {
+// eventPosition is a client's position in the log: after some or all of an entry's changes.
+type eventPosition struct {
 	index uint64
 	part  int // number of the entry's changes read; 0 means all
 }
 
 // String returns the ID of the event before the position. A log entry may have several events. The ID of its
 // last event is just the entry's index, so resuming after that index skips the whole entry.
-func (p position) String() string {
+func (p eventPosition) String() string {
 	id := strconv.FormatUint(p.index, 10)
 	if p.part > 0 {
 		id += "." + strconv.Itoa(p.part)
@@ -24,7 +24,7 @@ func (p position) String() string {
 }
 
 // parsePosition parses the result of String. where names the input in errors.
-func parsePosition(where, id string) (p position, err error) {
+func parsePosition(where, id string) (p eventPosition, err error) {
 	index, part, several := strings.Cut(id, ".")
 	if p.index, err = strconv.ParseUint(index, 10, 63); err == nil && several {
 		p.part, err = strconv.Atoi(part)
@@ -36,7 +36,7 @@ func parsePosition(where, id string) (p position, err error) {
 }
 
 // after returns the log index after which the client's unread changes begin.
-func (p position) after() uint64 {
+func (p eventPosition) after() uint64 {
 	if p.part > 0 {
 		return p.index - 1
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	wordLimit   = 256     // bytes of a type, an action or a key
-	objectLimit = 4 << 10 // bytes; small because events are stored for a while
+	eventWordLimit   = 256     // bytes of a type, an action or a key
+	eventObjectLimit = 4 << 10 // bytes; small because events are stored for a while
 )
 
 // postEvent publishes a client's own event to all subscribers. The server sets its principal and time.
@@ -41,7 +41,7 @@ func (a *API) checkPost(e model.Event, object json.RawMessage) error {
 		return model.Problemf(model.Refused, format, args...).About("events", e.Key)
 	}
 	for name, word := range map[string]string{"Type": e.Type, "Action": e.Action} {
-		if word == "" || len(word) > wordLimit || strings.ContainsAny(word, ".,*= \t\r\n") {
+		if word == "" || len(word) > eventWordLimit || strings.ContainsAny(word, ".,*= \t\r\n") {
 			return refuse("%s %q: expected a word without spaces or any of . , * =", name, word)
 		}
 	}
@@ -49,16 +49,16 @@ func (a *API) checkPost(e model.Event, object json.RawMessage) error {
 	switch {
 	case ours || e.Type == model.EventReset || e.Type == typeSocket:
 		return refuse("Type %q: reserved for the cluster's own events: choose another type", e.Type)
-	case len(e.Key) > wordLimit:
-		return refuse("Key: it has %d bytes, but the limit is %d", len(e.Key), wordLimit)
-	case len(object) > objectLimit:
-		return refuse("Object: it has %d bytes of JSON, but the limit is %d", len(object), objectLimit)
+	case len(e.Key) > eventWordLimit:
+		return refuse("Key: it has %d bytes, but the limit is %d", len(e.Key), eventWordLimit)
+	case len(object) > eventObjectLimit:
+		return refuse("Object: it has %d bytes of JSON, but the limit is %d", len(object), eventObjectLimit)
 	}
 	return nil
 }
 
-// posted fills e from a posted event, and returns its object.
-func posted(e *model.Event, detail json.RawMessage) json.RawMessage {
+// fillPosted fills e from a posted event, and returns its object.
+func fillPosted(e *model.Event, detail json.RawMessage) json.RawMessage {
 	var p fsm.EventPost
 	if json.Unmarshal(detail, &p) != nil {
 		return nil

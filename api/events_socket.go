@@ -31,7 +31,7 @@ func (a *API) eventSocket(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, &rest.Refusal{Status: http.StatusUpgradeRequired, Header: map[string]string{"Upgrade": "websocket"},
 			Message: "this is a websocket endpoint: connect with a websocket client, or read /api/v3/events"}
 	}
-	if err := fits(r.Header); err != nil {
+	if err := checkHandshake(r.Header); err != nil {
 		return 0, nil, err
 	}
 	c := &socket{api: a}
@@ -49,9 +49,9 @@ func (a *API) eventSocket(_ http.Header, r *http.Request) (int, any, error) {
 	}), nil
 }
 
-// fits validates the websocket handshake before the library does, because the library would answer with a
+// checkHandshake validates the websocket handshake before the library does, because the library would answer with a
 // plain-text error.
-func fits(h http.Header) error {
+func checkHandshake(h http.Header) error {
 	refuse := func(what string) error {
 		return &rest.Refusal{Status: http.StatusBadRequest, Header: map[string]string{"Sec-Websocket-Version": "13"}, Message: what}
 	}
@@ -79,10 +79,10 @@ type socket struct {
 	conn *websocket.Conn
 
 	mu         sync.Mutex // guards the fields below
-	registered map[string]filter
+	registered map[string]eventFilter
 }
 
-func (c *socket) wants() (all []filter) {
+func (c *socket) wants() (all []eventFilter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, f := range c.registered {
@@ -143,11 +143,11 @@ func (c *socket) handleMessage(message string) error {
 	return c.write(model.Event{Time: model.Stamp(time.Now()), Type: typeSocket, Action: word, Key: input})
 }
 
-func (c *socket) register(input string, f filter) bool {
+func (c *socket) register(input string, f eventFilter) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.registered == nil {
-		c.registered = map[string]filter{}
+		c.registered = map[string]eventFilter{}
 	}
 	f.since = c.api.Store.Applied()
 	c.registered[input] = f

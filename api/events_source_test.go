@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func all() []filter { return []filter{{}} }
+func all() []eventFilter { return []eventFilter{{}} }
 
 // log is a cluster's committed log, which each member applies at its own pace.
 type log struct{ entries []store.Entry }
@@ -72,7 +72,7 @@ func (m *eventsMember) source() *API {
 }
 
 // follow reads the events after a position, up to the given number.
-func (m *eventsMember) follow(at position, most int) (ids []string, _ position, err error) {
+func (m *eventsMember) follow(at eventPosition, most int) (ids []string, _ eventPosition, err error) {
 	f, err := m.source().follow(context.Background(), access.Viewer, &at, all)
 	if err != nil {
 		return nil, at, err
@@ -93,7 +93,7 @@ func TestFollower_ResumesOnAnyMember(t *testing.T) {
 	l := &log{}
 	members := []*eventsMember{newEventsMember(t, l), newEventsMember(t, l), newEventsMember(t, l)}
 	var want, got []string
-	var at position
+	var at eventPosition
 	made := 0
 	rapid.Check(t, func(t *rapid.T) {
 		for range rapid.IntRange(0, 4).Draw(t, "writes") {
@@ -165,26 +165,26 @@ func TestFollower_OneShotReadGetsAllEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
 		m := newEventsMember(t, l)
-		for i := range 3 * batch {
+		for i := range 3 * eventBatch {
 			l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: fmt.Sprintf("p%04d", i)}})
 		}
 		m.catchUp(len(l.entries))
 		s := m.source()
 		s.eventKinds[0].Object = func(name string) (any, error) {
-			<-time.After(heartbeat / batch)
+			<-time.After(eventHeartbeat / eventBatch)
 			return model.Profile{Name: name}, nil
 		}
-		last := fmt.Sprintf("p%04d", 3*batch-1)
+		last := fmt.Sprintf("p%04d", 3*eventBatch-1)
 		only, err := s.parseFilter("profiles.*.*.Name=" + last)
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := s.follow(t.Context(), access.Viewer, &position{}, func() []filter { return []filter{only} })
+		f, err := s.follow(t.Context(), access.Viewer, &eventPosition{}, func() []eventFilter { return []eventFilter{only} })
 		if err != nil {
 			t.Fatal(err)
 		}
 		f.once = true
-		output, w := "", &stream{follower: f}
+		output, w := "", &eventWriter{follower: f}
 		for more := true; more; {
 			var piece []byte
 			if piece, more, err = w.next(t.Context()); err != nil {
@@ -203,7 +203,7 @@ func TestFollower_CancelWhileFiltering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
 		m := newEventsMember(t, l)
-		for i := range batch {
+		for i := range eventBatch {
 			l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: fmt.Sprintf("p%04d", i)}})
 		}
 		m.catchUp(len(l.entries))
@@ -216,7 +216,7 @@ func TestFollower_CancelWhileFiltering(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := s.follow(t.Context(), access.Viewer, &position{}, func() []filter { return []filter{none} })
+		f, err := s.follow(t.Context(), access.Viewer, &eventPosition{}, func() []eventFilter { return []eventFilter{none} })
 		if err != nil {
 			t.Fatal(err)
 		}

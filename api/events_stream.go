@@ -13,7 +13,7 @@ import (
 
 // eventStream serves server-sent events, from now on or after the last event that the client has seen.
 func (a *API) eventStream(h http.Header, r *http.Request) (int, any, error) {
-	after, err := seen(r)
+	after, err := lastSeen(r)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -31,13 +31,13 @@ func (a *API) eventStream(h http.Header, r *http.Request) (int, any, error) {
 	}
 	f.once = once
 	h.Set("X-Accel-Buffering", "no") // tell proxies not to buffer
-	t := &stream{follower: f}
+	t := &eventWriter{follower: f}
 	return http.StatusOK, rest.Stream{Kind: "text/event-stream", Next: t.next}, nil
 }
 
-// seen returns the position of the last event that the client has seen. A browser that reconnects repeats its
+// lastSeen returns the position of the last event that the client has seen. A browser that reconnects repeats its
 // original URL, and sends that event's ID in a header.
-func seen(r *http.Request) (*position, error) {
+func lastSeen(r *http.Request) (*eventPosition, error) {
 	where, id := "the header Last-Event-ID", r.Header.Get("Last-Event-ID")
 	if id == "" {
 		input, came, err := rest.QueryValue(r, "after")
@@ -51,7 +51,7 @@ func seen(r *http.Request) (*position, error) {
 }
 
 // requestedFilters returns the query's filter, or one that matches all events.
-func (a *API) requestedFilters(r *http.Request) (func() []filter, error) {
+func (a *API) requestedFilters(r *http.Request) (func() []eventFilter, error) {
 	input, came, err := rest.QueryValue(r, "filter")
 	if err != nil {
 		return nil, err
@@ -60,25 +60,25 @@ func (a *API) requestedFilters(r *http.Request) (func() []filter, error) {
 		input = "*.*.*"
 	}
 	f, err := a.parseFilter(input)
-	return func() []filter { return []filter{f} }, err
+	return func() []eventFilter { return []eventFilter{f} }, err
 }
 
-// stream writes what a follower reads.
-type stream struct {
+// eventWriter writes what a follower reads.
+type eventWriter struct {
 	follower *follower
 	begun    bool
 }
 
-// retry makes browsers reconnect after one second instead of their default of three or more.
-const retry = "retry: 1000\n"
+// retryLine makes browsers reconnect after one second instead of their default of three or more.
+const retryLine = "retry: 1000\n"
 
 // next returns the next event. If there is none, it returns just the client's position, so that the same
 // entries are not scanned again after a reconnect.
-func (t *stream) next(ctx context.Context) ([]byte, bool, error) {
+func (t *eventWriter) next(ctx context.Context) ([]byte, bool, error) {
 	var b bytes.Buffer
 	if !t.begun {
 		t.begun = true
-		fmt.Fprintf(&b, "%sid: %s\n\n", retry, t.follower.at)
+		fmt.Fprintf(&b, "%sid: %s\n\n", retryLine, t.follower.at)
 		return b.Bytes(), true, nil
 	}
 	e, err := t.follower.next(ctx)

@@ -22,7 +22,7 @@ func TestFollower_SlowReaderGetsResetEvent(t *testing.T) {
 	m := newEventsMember(t, l)
 	l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "pa"}})
 	m.catchUp(1)
-	f, err := m.source().follow(context.Background(), access.Viewer, &position{}, all)
+	f, err := m.source().follow(context.Background(), access.Viewer, &eventPosition{}, all)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,10 +27,10 @@ func (a *API) scrape(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Page{Kind: metrics.Kind, Data: text}, err
 }
 
-// check is one readiness condition. reason is empty if it holds.
-type check struct{ name, reason string }
+// readinessCheck is one readiness condition. reason is empty if it holds.
+type readinessCheck struct{ name, reason string }
 
-func (c check) String() string {
+func (c readinessCheck) String() string {
 	if c.reason == "" {
 		return c.name + ": ok"
 	}
@@ -71,17 +71,17 @@ func (a *API) readinessChecks() map[string]bool {
 	return all
 }
 
-func (a *API) readiness() []check {
-	serving := check{name: "serving"}
+func (a *API) readiness() []readinessCheck {
+	serving := readinessCheck{name: "serving"}
 	if a.draining.Load() {
 		serving.reason = "this member is about to restart: open a new connection"
 	}
 	select {
 	case <-a.started:
 	default:
-		return []check{serving, {name: "started", reason: strings.Join(a.starting().Messages, "; ")}}
+		return []readinessCheck{serving, {name: "started", reason: strings.Join(a.starting().Messages, "; ")}}
 	}
-	sound, log, led := check{name: "store"}, check{name: "log"}, check{name: "leader"}
+	sound, log, led := readinessCheck{name: "store"}, readinessCheck{name: "log"}, readinessCheck{name: "leader"}
 	if err := a.Store.Fault(); err != nil {
 		sound.reason = err.Error()
 	}
@@ -94,5 +94,5 @@ func (a *API) readiness() []check {
 	case !ok:
 		led.reason = cmp.Or(a.Cluster.NoLeader(), "there is no leader")
 	}
-	return []check{serving, {name: "started"}, sound, log, led}
+	return []readinessCheck{serving, {name: "started"}, sound, log, led}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"net/http"
+	"time"
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
@@ -49,6 +50,12 @@ func (a *API) listHosts(_ http.Header, r *http.Request) (int, any, error) {
 	}
 	all, err := a.Hosts.ListOn(r.Context(), selector, quick)
 	return http.StatusOK, all, err
+}
+
+func (a *API) hostStatus(_ http.Header, r *http.Request) (int, any, error) {
+	a.Hosts.CollectReports(r.Context())
+	p, err := a.Hosts.Patching(time.Now())
+	return http.StatusOK, p, err
 }
 
 // optionalText returns a query parameter, or "" if it is absent. An empty value, as from an unset variable, is an error.

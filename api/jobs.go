@@ -31,9 +31,13 @@ func (a *API) getJob(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, j, err
 }
 
-// createJob triggers an action. It returns 201 for a new job, and 202 for an existing one.
+// createJob triggers an action.
 func (a *API) createJob(_ http.Header, r *http.Request) (int, any, error) {
-	j, made, err := a.triggerJob(r)
+	return triggered(a.triggerJob(r))
+}
+
+// triggered answers with a job: 201 if it is new, and 202 if it existed.
+func triggered(j model.Job, made bool, err error) (int, any, error) {
 	if made {
 		return http.StatusCreated, j, err
 	}
@@ -117,7 +121,7 @@ func (a *API) jobLines(id string) func(context.Context) ([]byte, bool, error) {
 			if err != nil {
 				return nil, false, err
 			}
-			fresh := after(j.Log, last)
+			fresh := linesAfter(j.Log, last)
 			over := j.State.Over() || j.State == model.JobFailed
 			if len(fresh) > 0 || over {
 				var text bytes.Buffer
@@ -136,9 +140,9 @@ func (a *API) jobLines(id string) func(context.Context) ([]byte, bool, error) {
 	}
 }
 
-// after returns the lines that follow last, or all of them if last has been dropped. Each line
+// linesAfter returns the lines that follow last, or all of them if last has been dropped. Each line
 // starts with its timestamp.
-func after(lines []string, last string) []string {
+func linesAfter(lines []string, last string) []string {
 	for i := len(lines) - 1; i >= 0 && last != ""; i-- {
 		if lines[i] == last {
 			return lines[i+1:]

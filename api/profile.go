@@ -35,8 +35,8 @@ func profileError(name string, err error) error {
 	return err
 }
 
-// writable returns an error for the tracking profile, which is read-only.
-func writable(name string) error {
+// checkWritable returns an error for the tracking profile, which is read-only.
+func checkWritable(name string) error {
 	if name == model.TrackingProfile {
 		return model.Problemf(model.Forbidden, "this profile tracks the system upgrade and is read-only: to stage, run or unstage an upgrade, use /api/v3/system/upgrade").About("profiles", name)
 	}
@@ -89,7 +89,7 @@ func (a *API) createProfile(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := writable(p.Name); err != nil {
+	if err := checkWritable(p.Name); err != nil {
 		return 0, nil, err
 	}
 	if !profileName().MatchString(p.Name) {
@@ -101,7 +101,7 @@ func (a *API) createProfile(_ http.Header, r *http.Request) (int, any, error) {
 
 func (a *API) putProfile(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
-	if err := writable(name); err != nil {
+	if err := checkWritable(name); err != nil {
 		return 0, nil, err
 	}
 	p, err := readProfile(r)
@@ -120,13 +120,13 @@ func (a *API) putProfile(_ http.Header, r *http.Request) (int, any, error) {
 
 // replaceProfile calls commit, unless p would be too large.
 func (a *API) replaceProfile(p model.Profile, commit func() error) error {
-	return a.sizeLimiter.write(map[string]sizeFunc{p.Name: replaced(func(is *model.Profile) { *is = p })}, commit)
+	return a.sizeLimiter.write(map[string]sizeFunc{p.Name: sizeAfterReplacing(func(is *model.Profile) { *is = p })}, commit)
 }
 
 // deleteProfile removes a profile and returns its last state.
 func (a *API) deleteProfile(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
-	if err := writable(name); err != nil {
+	if err := checkWritable(name); err != nil {
 		return 0, nil, err
 	}
 	p, err := a.profile(name)

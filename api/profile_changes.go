@@ -53,7 +53,7 @@ func sizeFuncs(changes fsm.ParamsChange) map[string]sizeFunc {
 	}
 	all := map[string]sizeFunc{}
 	for name, some := range values {
-		all[name] = changed(some)
+		all[name] = sizeAfterChanges(some)
 	}
 	return all
 }
@@ -88,7 +88,7 @@ func readChange(i int, raw []byte) (fsm.ParamChange, error) {
 	case c.Key == "":
 		return c, model.Problemf(model.Malformed, "%s: Key is missing", describeChange(i, c))
 	}
-	return c, writable(c.Profile)
+	return c, checkWritable(c.Profile)
 }
 
 // describeChange identifies a change in an error message.

@@ -34,9 +34,9 @@ func (a *API) listProfiles(h http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Malformed, "after=%q: also requires the query parameter \"limit\", the number of profiles to return", after)
 	case q.Page:
 		// A page omits the tracking profile, which is not a record and cannot be changed.
-		return (&list{records: a.Store, after: after, left: q.Limit}).answer(h, true)
+		return (&profileList{records: a.Store, after: after, left: q.Limit}).answer(h, true)
 	}
-	l := &list{records: a.Store, left: math.MaxInt}
+	l := &profileList{records: a.Store, left: math.MaxInt}
 	tracking, err := a.Status.Profile()
 	if err == nil {
 		l.tracking = &tracking
@@ -46,12 +46,12 @@ func (a *API) listProfiles(h http.Header, r *http.Request) (int, any, error) {
 	if q.Plain() && q.Limit == math.MaxInt {
 		return l.answer(h, false)
 	}
-	return q.Answer(h, &source{list: l, api: a})
+	return q.Answer(h, &profileSource{list: l, api: a})
 }
 
-// list is a range of profiles as JSON, sorted by name. A list longer than one piece is read while it is sent,
+// profileList is a range of profiles as JSON, sorted by name. A list longer than one piece is read while it is sent,
 // each piece in its own transaction.
-type list struct {
+type profileList struct {
 	records  *store.Store
 	after    string         // the name to start after
 	left     int            // maximum number still to send
@@ -60,7 +60,7 @@ type list struct {
 	over     bool
 }
 
-func (l *list) answer(h http.Header, paged bool) (int, any, error) {
+func (l *profileList) answer(h http.Header, paged bool) (int, any, error) {
 	first, err := l.piece()
 	if err != nil {
 		return 0, nil, err
@@ -83,7 +83,7 @@ func (l *list) answer(h http.Header, paged bool) (int, any, error) {
 }
 
 // count returns the length of the whole list. Call it after reading the first piece.
-func (l *list) count() (n int, err error) {
+func (l *profileList) count() (n int, err error) {
 	err = l.records.View(func(v *fsm.View) error {
 		for range v.ProfileSizes(l.after) {
 			n++
@@ -98,7 +98,7 @@ func (l *list) count() (n int, err error) {
 }
 
 // piece returns the next part of the response, or none at the end.
-func (l *list) piece() ([]byte, error) {
+func (l *profileList) piece() ([]byte, error) {
 	if l.over {
 		return nil, nil
 	}
@@ -107,7 +107,7 @@ func (l *list) piece() ([]byte, error) {
 }
 
 // next returns the next profiles.
-func (l *list) next() (some []fsm.ProfileJSON, err error) {
+func (l *profileList) next() (some []fsm.ProfileJSON, err error) {
 	more := false
 	err = l.records.View(func(v *fsm.View) (err error) {
 		some, more, err = v.ProfilesAfter(l.after, l.left, listPiece)
@@ -131,7 +131,7 @@ func (l *list) next() (some []fsm.ProfileJSON, err error) {
 	return some, nil
 }
 
-func (l *list) render(some []fsm.ProfileJSON) (piece []byte) {
+func (l *profileList) render(some []fsm.ProfileJSON) (piece []byte) {
 	if l.written == 0 {
 		piece = append(piece, '[')
 	}
@@ -147,13 +147,13 @@ func (l *list) render(some []fsm.ProfileJSON) (piece []byte) {
 	return piece
 }
 
-// source adapts the list to rest.ListSource, for filtered queries.
-type source struct {
-	list *list
+// profileSource adapts the list to rest.ListSource, for filtered queries.
+type profileSource struct {
+	list *profileList
 	api  *API
 }
 
-func (s *source) Next() (items []rest.ListItem, err error) {
+func (s *profileSource) Next() (items []rest.ListItem, err error) {
 	if s.list.over {
 		return nil, nil
 	}
@@ -164,7 +164,7 @@ func (s *source) Next() (items []rest.ListItem, err error) {
 	return items, err
 }
 
-func (s *source) Item(name string) (item rest.ListItem, ok bool, err error) {
+func (s *profileSource) Item(name string) (item rest.ListItem, ok bool, err error) {
 	p, err := s.api.profile(name)
 	if model.KindOf(err) == model.NotFound {
 		return item, false, nil
@@ -176,7 +176,7 @@ func (s *source) Item(name string) (item rest.ListItem, ok bool, err error) {
 	return rest.ListItem{Key: name, JSON: raw.JSON}, true, err
 }
 
-func (s *source) Names() (names []string, err error) {
+func (s *profileSource) Names() (names []string, err error) {
 	err = s.list.records.View(func(v *fsm.View) error {
 		for name := range v.ProfileSizes("") {
 			names = append(names, name)

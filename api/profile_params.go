@@ -44,14 +44,14 @@ func (a *API) getParams(_ http.Header, r *http.Request) (int, any, error) {
 // replaceParams replaces all params and returns them.
 func (a *API) replaceParams(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
-	if err := writable(name); err != nil {
+	if err := checkWritable(name); err != nil {
 		return 0, nil, err
 	}
 	params := map[string]any{}
 	if err := rest.ReadLoose(r, &params); err != nil {
 		return 0, nil, err
 	}
-	err := a.sizeLimiter.write(map[string]sizeFunc{name: replaced(func(p *model.Profile) { p.Params = params })}, func() error {
+	err := a.sizeLimiter.write(map[string]sizeFunc{name: sizeAfterReplacing(func(p *model.Profile) { p.Params = params })}, func() error {
 		return a.access.Write(r, fsm.OpParamsReplace, fsm.ParamsReplace{Profile: name, Params: params})
 	})
 	return http.StatusOK, params, profileError(name, err)
@@ -91,14 +91,14 @@ func (a *API) setParam(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := writable(name); err != nil {
+	if err := checkWritable(name); err != nil {
 		return 0, nil, err
 	}
 	var value any
 	if err := rest.ReadLoose(r, &value); err != nil {
 		return 0, nil, err
 	}
-	err = a.sizeLimiter.write(map[string]sizeFunc{name: changed(map[string]int{key: encodedSize(value)})}, func() error {
+	err = a.sizeLimiter.write(map[string]sizeFunc{name: sizeAfterChanges(map[string]int{key: encodedSize(value)})}, func() error {
 		return a.access.Write(r, fsm.OpParamSet, fsm.ParamSet{Profile: name, Key: key, Value: value})
 	})
 	return http.StatusOK, value, profileError(name, err)
@@ -111,7 +111,7 @@ func (a *API) removeParam(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := writable(name); err != nil {
+	if err := checkWritable(name); err != nil {
 		return 0, nil, err
 	}
 	old, err := a.param(name, key)
@@ -157,8 +157,8 @@ func (s *sizes) noteParamSize(key string, was, is int) {
 	}
 }
 
-// replaced returns the size function for a write that replaces all params.
-func replaced(change func(*model.Profile)) sizeFunc {
+// sizeAfterReplacing returns the size function for a write that replaces all params.
+func sizeAfterReplacing(change func(*model.Profile)) sizeFunc {
 	return func(v *fsm.View, name string) (sizes, error) {
 		before, err := v.Profile(name)
 		if err != nil && !errors.Is(err, fsm.ErrNotFound) {
@@ -177,9 +177,9 @@ func replaced(change func(*model.Profile)) sizeFunc {
 	}
 }
 
-// changed returns the size function for a write of some params. values holds their new sizes; 0 means
+// sizeAfterChanges returns the size function for a write of some params. values holds their new sizes; 0 means
 // deleted.
-func changed(values map[string]int) sizeFunc {
+func sizeAfterChanges(values map[string]int) sizeFunc {
 	return func(v *fsm.View, name string) (sizes, error) {
 		before, err := v.Stored(name).Params(slices.Collect(maps.Keys(values))...)
 		if err != nil && !errors.Is(err, fsm.ErrNotFound) {

@@ -40,7 +40,7 @@ func (a *API) patchParams(_ http.Header, r *http.Request) (int, any, error) {
 // the new state, so the patch's test operations are checked again too.
 func (a *API) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	name := rest.Name(r)
-	if err := writable(name); err != nil {
+	if err := checkWritable(name); err != nil {
 		return p, err
 	}
 	patch, err := rest.ReadPatch(r)

@@ -8,19 +8,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// present returns the object types that Theseus shares with Digital Rebar.
-func present() []rest.ListKind { return []rest.ListKind{kindOfJobs(), kindOfProfiles(), kindOfUsers()} }
+// presentTypes returns the object types that Theseus shares with Digital Rebar.
+func presentTypes() []rest.ListKind {
+	return []rest.ListKind{kindOfJobs(), kindOfProfiles(), kindOfUsers()}
+}
 
-// absent returns the object types that Digital Rebar has and Theseus lacks.
-func absent() []string {
+// absentTypes returns the object types that Digital Rebar has and Theseus lacks.
+func absentTypes() []string {
 	return []string{"bootenvs", "catalog_items", "contents", "contexts", "endpoints", "files", "interfaces", "isos", "leases", "machines",
 		"params", "plugin_providers", "plugins", "pools", "reservations", "roles", "stages", "subnets", "tasks", "templates", "tenants", "version_sets", "workflows"}
 }
 
 // listObjects returns the types that can be listed.
 func listObjects(http.Header, *http.Request) (int, any, error) {
-	all := absent()
-	for _, k := range present() {
+	all := absentTypes()
+	for _, k := range presentTypes() {
 		all = append(all, k.Name)
 	}
 	slices.Sort(all)
@@ -32,7 +34,7 @@ func listAbsent(h http.Header, r *http.Request) (int, any, error) {
 	if r.PathValue("type") == "prefs" { // in Digital Rebar, prefs is an object of settings, not a list
 		return http.StatusOK, rest.Empty{}, nil
 	}
-	if !slices.Contains(absent(), r.PathValue("type")) {
+	if !slices.Contains(absentTypes(), r.PathValue("type")) {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found")
 	}
 	rest.SetCountOfAll(h, 0, 0)
@@ -42,10 +44,10 @@ func listAbsent(h http.Header, r *http.Request) (int, any, error) {
 // listIndexes returns the fields that each type can be filtered and sorted by.
 func listIndexes(http.Header, *http.Request) (int, any, error) {
 	all := map[string]map[string]rest.Index{}
-	for _, name := range absent() {
+	for _, name := range absentTypes() {
 		all[name] = map[string]rest.Index{}
 	}
-	for _, k := range present() {
+	for _, k := range presentTypes() {
 		all[k.Name] = k.Indexes()
 	}
 	return http.StatusOK, all, nil
@@ -54,10 +56,10 @@ func listIndexes(http.Header, *http.Request) (int, any, error) {
 // getIndex returns those fields for one type.
 func getIndex(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("type")
-	if slices.Contains(absent(), name) {
+	if slices.Contains(absentTypes(), name) {
 		return http.StatusOK, rest.Empty{}, nil
 	}
-	kinds := present()
+	kinds := presentTypes()
 	i := slices.IndexFunc(kinds, func(k rest.ListKind) bool { return k.Name == name })
 	if i < 0 {
 		return 0, nil, model.Problemf(model.NotFound, "Not Found").About("indexes", name)

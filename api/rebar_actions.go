@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// action describes an action in Digital Rebar's format.
-type action struct {
+// rebarAction describes an action in Digital Rebar's format.
+type rebarAction struct {
 	Provider       string
 	Model          string
 	Command        string
@@ -17,13 +17,13 @@ type action struct {
 	OptionalParams []string
 }
 
-func actionOf(name string) action {
-	return action{Provider: "theseus", Model: "system", Command: name, RequiredParams: []string{}, OptionalParams: []string{}}
+func actionOf(name string) rebarAction {
+	return rebarAction{Provider: "theseus", Model: "system", Command: name, RequiredParams: []string{}, OptionalParams: []string{}}
 }
 
 // listActions lists the jobs that an operator can start.
 func (a *API) listActions(http.Header, *http.Request) (int, any, error) {
-	all := []action{}
+	all := []rebarAction{}
 	for _, name := range a.Jobs.Known() {
 		all = append(all, actionOf(name))
 	}
@@ -52,9 +52,5 @@ func (a *API) runAction(h http.Header, r *http.Request) (int, any, error) {
 	for param := range params {
 		return 0, nil, model.Problemf(model.Malformed, "%s: the action %s takes no parameters: nothing was started", param, name)
 	}
-	j, made, err := a.Jobs.Trigger(r.Context(), name, by, "asked for by "+by)
-	if made {
-		return http.StatusCreated, j, err
-	}
-	return http.StatusAccepted, j, err
+	return triggered(a.Jobs.Trigger(r.Context(), name, by, "asked for by "+by))
 }

@@ -11,8 +11,8 @@ func (a *API) recentLog(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, a.Tail.Lines(), nil
 }
 
-// certificate is Digital Rebar's format, which includes the private key. Key is always empty here.
-type certificate struct{ Cert, Key []byte }
+// rebarCertificate is Digital Rebar's format, which includes the private key. Key is always empty here.
+type rebarCertificate struct{ Cert, Key []byte }
 
 // getCertificate returns the API's server certificate.
 func (a *API) getCertificate(http.Header, *http.Request) (int, any, error) {
@@ -26,5 +26,5 @@ func (a *API) getCertificate(http.Header, *http.Request) (int, any, error) {
 			return 0, nil, err
 		}
 	}
-	return http.StatusOK, certificate{Cert: chain.Bytes(), Key: []byte{}}, nil
+	return http.StatusOK, rebarCertificate{Cert: chain.Bytes(), Key: []byte{}}, nil
 }

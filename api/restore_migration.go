@@ -19,7 +19,7 @@ type migrationState struct {
 	upgrades []model.Upgrade // the history, the running release and the recorded upgrade
 }
 
-func stateIn(v *fsm.View) (s migrationState, err error) {
+func migrationStateIn(v *fsm.View) (s migrationState, err error) {
 	if s.cluster, err = v.Cluster(); err != nil {
 		return s, err
 	}

@@ -18,11 +18,11 @@ import (
 
 const (
 	restoreReadLimit = 4 << 30 // bytes of a backup, as for a full restore
-	// batchLimit caps the total size of the profiles in one restore, because they go into a single log
+	// restoreBatchLimit caps the total size of the profiles in one restore, because they go into a single log
 	// command.
-	batchLimit = model.ProfileLimit
-	// historyLimit exceeds the number of upgrades that any backup holds.
-	historyLimit = 100
+	restoreBatchLimit = model.ProfileLimit
+	// restoreHistoryLimit exceeds the number of upgrades that any backup holds.
+	restoreHistoryLimit = 100
 )
 
 // restoreSelection holds some profiles of a verified backup.
@@ -44,15 +44,15 @@ func readRestore(backup io.Reader, names []string) (s restoreSelection, err erro
 	}
 	s.contents, err = export.ReadBackup(io.LimitReader(backup, restoreReadLimit), func(_ model.BackupHeader, r export.Record) error {
 		switch {
-		case r.Bucket == export.History && len(s.history) < historyLimit:
+		case r.Bucket == export.History && len(s.history) < restoreHistoryLimit:
 			s.history = append(s.history, model.Upgrade{})
 			return strictjson.Known(r.Value, &s.history[len(s.history)-1])
 		case r.Bucket == export.Migrations && string(r.Key) == export.MigrationsKey:
 			return strictjson.Known(r.Value, &s.record)
 		case r.Bucket == export.Profiles && missing[string(r.Key)]:
 			delete(missing, string(r.Key))
-			if size += len(r.Value); size > batchLimit && len(s.profiles) > 0 {
-				return model.Problemf(model.TooLarge, "these profiles have more than %d bytes together: nothing was restored; restore fewer at a time", batchLimit)
+			if size += len(r.Value); size > restoreBatchLimit && len(s.profiles) > 0 {
+				return model.Problemf(model.TooLarge, "these profiles have more than %d bytes together: nothing was restored; restore fewer at a time", restoreBatchLimit)
 			}
 			var p model.Profile
 			err := strictjson.Known(r.Value, &p)
@@ -89,7 +89,7 @@ func (s restoreSelection) Plan(v *fsm.View) (plan model.ProfileRestore, err erro
 			return plan, err
 		}
 		current.Fill()
-		change := compare(current, p)
+		change := compareProfiles(current, p)
 		if err != nil {
 			change.Action = "create"
 		}
@@ -100,7 +100,7 @@ func (s restoreSelection) Plan(v *fsm.View) (plan model.ProfileRestore, err erro
 		return plan, err
 	}
 	plan.Confirm = shown.String()
-	here, err := stateIn(v)
+	here, err := migrationStateIn(v)
 	if err == nil {
 		plan.Mismatch = cmp.Or(here.mismatch(plan.Backup, s.history), here.recordMismatch(s.record))
 	}
@@ -112,7 +112,7 @@ func (s restoreSelection) Command(forced bool) fsm.ProfilesRestore {
 	return fsm.ProfilesRestore{Profiles: s.profiles, Made: s.contents.Header.Made, SHA256: s.contents.SHA256, Forced: forced}
 }
 
-func compare(current, restored model.Profile) model.RestoredProfile {
+func compareProfiles(current, restored model.Profile) model.RestoredProfile {
 	c := model.RestoredProfile{Name: restored.Name, Action: "replace"}
 	for _, key := range slices.Sorted(maps.Keys(restored.Params)) {
 		if value, has := current.Params[key]; !has {

@@ -21,8 +21,8 @@ import (
 // bundleFolder is the directory in the archive that holds all files.
 const bundleFolder = "theseus-support/"
 
-// maxParallel limits how many parts are collected at a time.
-const maxParallel = 64
+// bundleParallel limits how many parts are collected at a time.
+const bundleParallel = 64
 
 // bundlePart is a file of the bundle. Only explicitly listed parts are included.
 type bundlePart struct {
@@ -106,8 +106,8 @@ func (a *API) bundle(ctx context.Context, by string, within time.Duration, parts
 	for _, p := range parts {
 		index.Parts = append(index.Parts, model.BundlePart{File: p.file, What: p.what, Missing: late})
 	}
-	out := newArchive()
-	for got := range collect(ctx, within, parts) {
+	out := newBundleArchive()
+	for got := range collectParts(ctx, within, parts) {
 		entry := &index.Parts[got.index]
 		if got.err != nil {
 			entry.Missing = s.Text(got.err.Error())
@@ -128,11 +128,11 @@ func (a *API) bundle(ctx context.Context, by string, within time.Duration, parts
 	return out.file.Bytes(), nil
 }
 
-// collect reads the parts concurrently. The channel closes at the time limit, even if a part ignores
+// collectParts reads the parts concurrently. The channel closes at the time limit, even if a part ignores
 // its context.
-func collect(ctx context.Context, within time.Duration, parts []bundlePart) <-chan collected {
+func collectParts(ctx context.Context, within time.Duration, parts []bundlePart) <-chan collected {
 	ctx, cancel := context.WithTimeout(ctx, within)
-	results, inTime, slots := make(chan collected), make(chan collected), make(chan struct{}, maxParallel)
+	results, inTime, slots := make(chan collected), make(chan collected), make(chan struct{}, bundleParallel)
 	for i, p := range parts {
 		go func() {
 			select {
@@ -191,22 +191,22 @@ Secrets in free text are masked as ***. Names and addresses of hosts and users a
 `, index.Made, index.By, index.Through, &missing, &present)
 }
 
-// archive builds a tar.gz in memory, and remembers the first error.
-type archive struct {
+// bundleArchive builds a tar.gz in memory, and remembers the first error.
+type bundleArchive struct {
 	file bytes.Buffer
 	zip  *gzip.Writer
 	tar  *tar.Writer
 	err  error
 }
 
-func newArchive() *archive {
-	a := &archive{}
+func newBundleArchive() *bundleArchive {
+	a := &bundleArchive{}
 	a.zip = gzip.NewWriter(&a.file)
 	a.tar = tar.NewWriter(a.zip)
 	return a
 }
 
-func (a *archive) add(name string, content []byte) {
+func (a *bundleArchive) add(name string, content []byte) {
 	if a.err == nil {
 		a.err = a.tar.WriteHeader(&tar.Header{Name: bundleFolder + name, Mode: 0o600, Size: int64(len(content)), ModTime: time.Now().Truncate(time.Second)})
 	}
@@ -215,4 +215,4 @@ func (a *archive) add(name string, content []byte) {
 	}
 }
 
-func (a *archive) close() error { return errors.Join(a.err, a.tar.Close(), a.zip.Close()) }
+func (a *bundleArchive) close() error { return errors.Join(a.err, a.tar.Close(), a.zip.Close()) }

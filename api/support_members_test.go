@@ -63,7 +63,7 @@ func TestCollect_HangingAndPanickingParts(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
 		began, got := time.Now(), map[int]collected{}
-		for one := range collect(t.Context(), time.Minute, []bundlePart{
+		for one := range collectParts(t.Context(), time.Minute, []bundlePart{
 			jsonPart("hangs", "", func(context.Context) (int, error) { <-release; return 0, nil }),
 			jsonPart("panics", "", func(context.Context) (int, error) { panic("boom") }),
 			jsonPart("works", "", func(context.Context) (int, error) { return 7, nil }),

@@ -28,21 +28,21 @@ const (
 )
 
 const (
-	checkInterval = 10 * time.Minute // between checks while the records do not change
-	retryDelay    = time.Second      // after a failure; also the minimum time between checks
+	caCheckInterval = 10 * time.Minute // between checks while the records do not change
+	caRetryDelay    = time.Second      // after a failure; also the minimum time between checks
 )
 
 // maintainCAs reconciles certificates and CAs whenever the records change, until ctx is done.
 func (n *Node) maintainCAs(ctx context.Context) {
 	for last, logged := "", ""; ctx.Err() == nil; {
-		changed, next := n.Store.Steered(), checkInterval
+		changed, next := n.Store.Steered(), caCheckInterval
 		text := ""
 		err := errors.Join(n.issueCertificates(false, n.voterSigner(ctx)), n.putKey(ctx), n.reconcileCAs(ctx))
 		if err != nil {
 			text = err.Error()
 		}
 		if done, failed := n.distrust(ctx); err != nil || failed != nil || !done {
-			next = retryDelay
+			next = caRetryDelay
 		}
 		if text != "" && text == last && text != logged { // log an error only if it repeats: a single failure is normal until a joiner is recorded
 			n.Log.Warn("could not maintain the API certificates; retrying", "error", text)
@@ -57,6 +57,6 @@ func (n *Node) maintainCAs(ctx context.Context) {
 		if !n.Keys.Serving() {
 			continue // skip the pause: clients are waiting for a certificate
 		}
-		sleep.For(ctx, retryDelay)
+		sleep.For(ctx, caRetryDelay)
 	}
 }

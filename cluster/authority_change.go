@@ -11,16 +11,16 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// changeRequest asks the leader to create a successor to the newest CA, or to retire the current CA. It names
+// caChange asks the leader to create a successor to the newest CA, or to retire the current CA. It names
 // the existing CA by fingerprint, which makes the request idempotent.
-type changeRequest struct {
+type caChange struct {
 	After  string `json:"after"`
 	Retire string `json:"retire"`
 }
 
 // RotateCA creates a new API CA, which takes over when the current one is retired.
 func (n *Node) RotateCA(ctx context.Context) error {
-	return n.requestCAChange(ctx, "asked for a new CA for the API", func(cas model.Authorities) (r changeRequest, err error) {
+	return n.requestCAChange(ctx, "asked for a new CA for the API", func(cas model.Authorities) (r caChange, err error) {
 		r.After, err = pki.Fingerprint(cas.Newest().Cert)
 		return r, err
 	})
@@ -30,7 +30,7 @@ func (n *Node) RotateCA(ctx context.Context) error {
 // waits briefly for the members to get certificates from the new CA, because joiners now reject certificates
 // from any other CA.
 func (n *Node) RetireCA(ctx context.Context) error {
-	err := n.requestCAChange(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
+	err := n.requestCAChange(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r caChange, err error) {
 		if cas.Next == nil {
 			return r, model.Problemf(model.Conflict, "retire the API CA: there is no next CA: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 		}
@@ -40,9 +40,9 @@ func (n *Node) RetireCA(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
+	ctx, cancel := context.WithTimeout(ctx, n.router.limit())
 	defer cancel()
-	for again := time.Tick(retryDelay / 10); n.ReadIndex(ctx) == nil; {
+	for again := time.Tick(caRetryDelay / 10); n.ReadIndex(ctx) == nil; {
 		if served, err := n.allServed(ctx); served || err != nil {
 			return nil
 		}
@@ -54,7 +54,7 @@ func (n *Node) RetireCA(ctx context.Context) error {
 	return nil // the CA is retired even if some members still use it; `theseus system ha ca` lists those members
 }
 
-func (n *Node) requestCAChange(ctx context.Context, what string, of func(model.Authorities) (changeRequest, error)) error {
+func (n *Node) requestCAChange(ctx context.Context, what string, of func(model.Authorities) (caChange, error)) error {
 	if err := n.ReadIndex(ctx); err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (n *Node) requestCAChange(ctx context.Context, what string, of func(model.A
 	return n.callLeader(ctx, "change the API CA", pathChange, r, nil)
 }
 
-func (n *Node) answerChange(ctx context.Context, _ string, r changeRequest) (any, error) {
+func (n *Node) answerChange(ctx context.Context, _ string, r caChange) (any, error) {
 	for {
 		if !n.raft.Leading() {
 			return nil, n.raft.NotLeader()
@@ -95,7 +95,7 @@ func (n *Node) answerChange(ctx context.Context, _ string, r changeRequest) (any
 }
 
 // changed returns the CAs after applying r. done is true if there is nothing to commit.
-func (s caState) changed(r changeRequest, now time.Time) (cas model.Authorities, done bool, err error) {
+func (s caState) changed(r caChange, now time.Time) (cas model.Authorities, done bool, err error) {
 	cas = s.cas
 	if r.Retire == "" {
 		newest, err := pki.Fingerprint(cas.Newest().Cert)
@@ -136,7 +136,7 @@ func (s caState) promoteNext(now time.Time) (cas model.Authorities, err error) {
 // awaitNewCA waits briefly for the leader to create a new CA. It waits only if there is a single CA and a removed
 // member has that CA's key. The leader creates the new CA whether or not awaitNewCA is called.
 func (n *Node) awaitNewCA(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, HoldLimit)
+	ctx, cancel := context.WithTimeout(ctx, holdLimit)
 	defer cancel()
 	for {
 		changed := n.Store.Changed()

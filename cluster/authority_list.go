@@ -11,15 +11,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// installed lists the CAs that a member uses, by fingerprint.
-type installed struct {
+// installedCAs lists the CAs that a member uses, by fingerprint.
+type installedCAs struct {
 	Signed  string   `json:"signed"`  // the signer of its API certificate
 	Trusted []string `json:"trusted"` // the CAs in its tls/ca.pem
 }
 
 func (n *Node) answerTaken(context.Context, string, []byte) (any, error) {
 	signed, trusted := n.Keys.CAs()
-	return installed{Signed: signed, Trusted: trusted}, nil
+	return installedCAs{Signed: signed, Trusted: trusted}, nil
 }
 
 // CAs returns the current API CA, followed by the next one if there is one.
@@ -51,15 +51,15 @@ func (n *Node) CAs(ctx context.Context) ([]model.CA, error) {
 }
 
 // installedCAs queries all members in parallel. Members that do not answer are omitted.
-func (n *Node) installedCAs(ctx context.Context, members []model.Member) map[string]installed {
+func (n *Node) installedCAs(ctx context.Context, members []model.Member) map[string]installedCAs {
 	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit)
 	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	at := map[string]installed{}
+	at := map[string]installedCAs{}
 	for _, m := range members {
 		wg.Go(func() {
-			var its installed
+			var its installedCAs
 			if err := n.calls.Call(ctx, m.ID, pathTaken, struct{}{}, &its); err != nil {
 				return
 			}

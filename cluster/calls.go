@@ -14,8 +14,8 @@ import (
 func (n *Node) answerCalls() {
 	add, addLimited := applicationHandlers(n.answerAdd)
 	for path, answer := range map[string]port.Answer{
-		PathPing:              func(context.Context, string, []byte) (any, error) { return n.pong(), nil },
-		PathRemoved:           n.answerRemoved,
+		pathPing:              func(context.Context, string, []byte) (any, error) { return n.pong(), nil },
+		pathRemoved:           n.answerRemoved,
 		pathUnable:            n.answerUnable,
 		pathSkipped:           decoded(json.Unmarshal, "decode the skipped-entry request", n.answerSkipped),
 		pathLost:              decoded(json.Unmarshal, "decode the leader check", n.answerLost),
@@ -61,7 +61,7 @@ func decoded[Q any](decode func([]byte, any) error, what string, answer func(ctx
 
 // callLeader makes an idempotent call to whichever member leads. what names the request in errors.
 func (n *Node) callLeader(ctx context.Context, what, path string, in, out any) error {
-	return n.router.Through(ctx, what, func(ctx context.Context, leader string) error {
+	return n.router.write(ctx, what, func(ctx context.Context, leader string) error {
 		return n.calls.Call(ctx, leader, path, in, out)
 	})
 }

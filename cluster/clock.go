@@ -30,14 +30,14 @@ func (n *Node) checkClock(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, clockLimit)
 	defer cancel()
 	own, began := n.Keys.Clock.Own(), time.Now()
-	others := PanelOf(n.raft.Servers(), n.Self.ID)
+	others := panelOf(n.raft.Servers(), n.Self.ID)
 	readings := n.readClocks(ctx, others)
-	issue, group := "", agreed(readings, len(others)+1)
+	issue, group := "", agreedClocks(readings, len(others)+1)
 	switch {
 	case group == nil && (len(readings) == 0 || n.Keys.Clock.Following()):
 		return // too few answers to decide
 	case group == nil:
-		issue = disagreement(readings)
+		issue = clockDisagreement(readings)
 	case withSelf(group):
 		n.Keys.Clock.Follow(time.Time{})
 	default:
@@ -58,7 +58,7 @@ func (n *Node) Issues() []string {
 	return nil
 }
 
-func (n *Node) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
+func (n *Node) readClocks(ctx context.Context, others []consensus.Server) (all []clockReading) {
 	var mu sync.Mutex // guards all
 	var wg sync.WaitGroup
 	names := n.memberNames()
@@ -70,11 +70,11 @@ func (n *Node) readClocks(ctx context.Context, others []consensus.Server) (all [
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			all = append(all, reading{name: names[s.ID], ahead: ahead})
+			all = append(all, clockReading{name: names[s.ID], ahead: ahead})
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(all, func(a, b reading) int { return natural.Compare(a.name, b.name) })
+	slices.SortFunc(all, func(a, b clockReading) int { return natural.Compare(a.name, b.name) })
 	return all
 }
 
@@ -98,7 +98,7 @@ func (n *Node) readClock(ctx context.Context, id, address string) (ahead time.Du
 		return n.Keys.DialAt(ctx, address, port.ProtocolCall, id, func(c *x509.Certificate) time.Time { return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 2) })
 	}
 	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+id+PathPing, strings.NewReader("{}")) // any path has a Date header
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+id+pathPing, strings.NewReader("{}")) // any path has a Date header
 	if err != nil {
 		return 0, err
 	}

@@ -12,18 +12,18 @@ import (
 // maxSkew is the largest difference at which two clocks still agree.
 const maxSkew = time.Hour
 
-// reading is the offset of another member's clock from the local one.
-type reading struct {
+// clockReading is the offset of another member's clock from the local one.
+type clockReading struct {
 	name  string
 	ahead time.Duration
 }
 
-// agreed returns the largest group of clocks that agree, or nil if the group is not a majority of the
+// agreedClocks returns the largest group of clocks that agree, or nil if the group is not a majority of the
 // members. In a tie it prefers the group with the local clock.
-func agreed(readings []reading, members int) []reading {
-	all := append(slices.Clone(readings), reading{})
-	slices.SortFunc(all, func(a, b reading) int { return int((a.ahead - b.ahead).Seconds()) })
-	var best []reading
+func agreedClocks(readings []clockReading, members int) []clockReading {
+	all := append(slices.Clone(readings), clockReading{})
+	slices.SortFunc(all, func(a, b clockReading) int { return int((a.ahead - b.ahead).Seconds()) })
+	var best []clockReading
 	for i := range all {
 		end := i
 		for end < len(all) && all[end].ahead-all[i].ahead <= maxSkew {
@@ -39,11 +39,11 @@ func agreed(readings []reading, members int) []reading {
 	return best
 }
 
-func withSelf(group []reading) bool { return slices.Contains(group, reading{}) }
+func withSelf(group []clockReading) bool { return slices.Contains(group, clockReading{}) }
 
-// disagreement describes the first clock that is far from the local one, or returns "".
-func disagreement(readings []reading) string {
-	far := slices.DeleteFunc(slices.Clone(readings), func(r reading) bool { return r.ahead.Abs() <= maxSkew })
+// clockDisagreement describes the first clock that is far from the local one, or returns "".
+func clockDisagreement(readings []clockReading) string {
+	far := slices.DeleteFunc(slices.Clone(readings), func(r clockReading) bool { return r.ahead.Abs() <= maxSkew })
 	if len(far) == 0 {
 		return ""
 	}
@@ -52,7 +52,7 @@ func disagreement(readings []reading) string {
 
 // describeSkew describes the local clock's offset from other clocks. It rounds to hours to keep the text
 // stable, because each change of the text causes a new report.
-func describeSkew(ahead time.Duration, others []reading) string {
+func describeSkew(ahead time.Duration, others []clockReading) string {
 	var names []string
 	for _, r := range others {
 		names = append(names, r.name)

@@ -6,15 +6,15 @@ import (
 )
 
 func TestAgreedTime_NeedsMajority(t *testing.T) {
-	of := func(hours ...int) (all []reading) {
+	of := func(hours ...int) (all []clockReading) {
 		for _, h := range hours {
-			all = append(all, reading{name: "other", ahead: time.Duration(h) * time.Hour})
+			all = append(all, clockReading{name: "other", ahead: time.Duration(h) * time.Hour})
 		}
 		return all
 	}
 	for _, c := range []struct {
 		what     string
-		readings []reading
+		readings []clockReading
 		members  int
 		wrong    bool // the local clock is wrong
 		unknown  bool // no majority agrees
@@ -30,7 +30,7 @@ func TestAgreedTime_NeedsMajority(t *testing.T) {
 		{"two against two", of(0, 50, 50), 4, false, true},
 		{"three against two", of(0, 50, 50, 50), 5, true, false},
 	} {
-		group := agreed(c.readings, c.members)
+		group := agreedClocks(c.readings, c.members)
 		if (group == nil) != c.unknown || c.wrong == (withSelf(group) || group == nil) {
 			t.Errorf("%s: got the group %+v", c.what, group)
 		}

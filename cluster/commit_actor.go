@@ -51,8 +51,8 @@ func (n *Node) withActor(ctx context.Context, command fsm.Command) (fsm.Command,
 	return command, nil
 }
 
-// settle acts on the answer to a user's command, if the request is bound to a confirmed state.
-func settle(ctx context.Context, a fsm.Answer) error {
+// settleConfirmation acts on the answer to a user's command, if the request is bound to a confirmed state.
+func settleConfirmation(ctx context.Context, a fsm.Answer) error {
 	shown, bound := confirm.Pending(ctx)
 	if bound && errors.Is(a.Err(), fsm.ErrChanged) {
 		return shown.Changed()

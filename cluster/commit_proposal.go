@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// lifetime is the number of committed entries after which a proposal expires. It is half the number of
+// proposalLifetime is the number of committed entries after which a proposal expires. It is half the number of
 // answers that members keep for detecting duplicates. The other half is a margin for entries that are still
 // in flight.
-const lifetime = fsm.AnswersKept / 2
+const proposalLifetime = fsm.AnswersKept / 2
 
 // proposal is an entry being sent to the leader, possibly in several attempts.
 //
@@ -31,7 +31,7 @@ type proposal struct {
 }
 
 // attempt asks the presumed leader to commit the proposal.
-func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
+func (p *proposal) attempt(ctx context.Context, leader string) (proposalReply, error) {
 	if !p.inDoubt {
 		p.after = max(p.after, p.raft.CommitIndex(), p.Store.Applied()) // also use the applied index, because Raft's commit index is 0 after a restart
 	}
@@ -48,7 +48,7 @@ func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 	}
 }
 
-func (p *proposal) send(ctx context.Context, leader string) (r reply, err error) {
+func (p *proposal) send(ctx context.Context, leader string) (r proposalReply, err error) {
 	if leader == p.Self.ID {
 		return p.applyHere(ctx, p.Self.ID, p.after, p.data, p.packed)
 	}
@@ -77,8 +77,8 @@ func mayBeAppended(ctx context.Context, err error) bool {
 	return errors.As(err, &silent) && !(errors.As(err, &network) && network.Op == "dial")
 }
 
-// expired reports whether so many entries were committed between the indexes after and now that members
+// proposalExpired reports whether so many entries were committed between the indexes after and now that members
 // might fail to detect a duplicate. Chunks are idempotent and never expire.
-func expired(data []byte, after, now uint64) bool {
-	return now > after && now-after > lifetime && !fsm.IsChunk(data)
+func proposalExpired(data []byte, after, now uint64) bool {
+	return now > after && now-after > proposalLifetime && !fsm.IsChunk(data)
 }

@@ -20,7 +20,7 @@ import (
 // longer than that. A repeated command has the same request ID, so it gets the same answer and is not applied
 // twice.
 func (n *Node) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
+	ctx, cancel := context.WithTimeout(ctx, n.router.limit())
 	defer cancel()
 	if dropped(command) {
 		return fsm.Answer{}, nil
@@ -51,12 +51,12 @@ func (n *Node) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, 
 		return a, model.Problemf(model.Unavailable, "%s: the command is committed, but this member did not apply it in time: %w", what, err)
 	}
 	if given.Op != command.Op { // it is a user's command, and not only a step towards one
-		return a, settle(ctx, a)
+		return a, settleConfirmation(ctx, a)
 	}
 	return a, nil
 }
 
-// chunkTimeout replaces HoldLimit for package chunks. No user waits for a single chunk, and an upload must
+// chunkTimeout replaces holdLimit for package chunks. No user waits for a single chunk, and an upload must
 // survive two leader changes in a busy cluster.
 const chunkTimeout = 30 * time.Second
 
@@ -66,25 +66,25 @@ func (n *Node) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
 	if err != nil && chunk.Number == 0 {
 		n.Log.Warn("sending the whole package instead of its changes", "reason", err)
 	}
-	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(chunkTimeout, n.router.Limit()))
+	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(chunkTimeout, n.router.limit()))
 	defer cancel()
 	what := fmt.Sprintf("commit chunk %d of package %x", chunk.Number, chunk.Digest)
 	_, _, err = n.appendProposal(ctx, proposal{what: what, data: fsm.EncodeChunk(chunk), packed: packed})
 	return err
 }
 
-// reply is the leader's response to a proposal.
-type reply struct {
+// proposalReply is the leader's response to a proposal.
+type proposalReply struct {
 	fsm.Answer
 	Term      uint64 `json:"term,omitempty"`      // the leader's term; older builds omit it
 	ExpiredAt uint64 `json:"expiredAt,omitempty"` // if not 0, the proposal expired at this commit index and was not appended
 }
 
 func (n *Node) appendProposal(ctx context.Context, p proposal) (fsm.Answer, consensus.Word, error) {
-	var r reply
+	var r proposalReply
 	var by string
 	p.Node = n
-	err := n.router.Through(ctx, p.what, func(ctx context.Context, leader string) (err error) {
+	err := n.router.write(ctx, p.what, func(ctx context.Context, leader string) (err error) {
 		by = leader
 		r, err = p.attempt(ctx, leader)
 		return err
@@ -94,25 +94,25 @@ func (n *Node) appendProposal(ctx context.Context, p proposal) (fsm.Answer, cons
 
 // applyHere appends a member's proposal if this member is the leader. The proposal's age is counted from the
 // log index in after. packed is the packed form of a chunk, or nil.
-func (n *Node) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
+func (n *Node) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (proposalReply, error) {
 	if !n.raft.Leading() {
-		return reply{}, n.raft.NotLeader()
+		return proposalReply{}, n.raft.NotLeader()
 	}
 	entry, err := n.admit(ctx, from, data)
 	if errors.Is(err, fsm.ErrGate) && n.raft.AwaitIndex(ctx, consensus.Word{Index: n.raft.CommitIndex()}) == nil {
 		entry, err = n.admit(ctx, from, data) // retry, because this member may not yet have applied the entry that allows this command
 	}
 	if err != nil {
-		return reply{}, err
+		return proposalReply{}, err
 	}
-	if now := n.raft.CommitIndex(); expired(data, after, now) { // test for expiry last, because admit can be slow
-		return reply{ExpiredAt: now}, nil
+	if now := n.raft.CommitIndex(); proposalExpired(data, after, now) { // test for expiry last, because admit can be slow
+		return proposalReply{ExpiredAt: now}, nil
 	}
 	n.raft.Chunks.Proposed(from, entry, packed)
 	ctx, span := trace.Start(ctx, trace.Internal, "replicate")
 	a, err := n.raft.Apply(ctx, entry)
 	span.Done(err)
-	return reply{Answer: a}, err
+	return proposalReply{Answer: a}, err
 }
 
 func (n *Node) answerPropose(ctx context.Context, peer string, data []byte) (any, error) {
@@ -130,7 +130,7 @@ func (n *Node) answerPacked(ctx context.Context, peer string, packed []byte) (an
 }
 
 // applyFor handles a proposal from another member.
-func (n *Node) applyFor(ctx context.Context, peer string, data, packed []byte) (r reply, err error) {
+func (n *Node) applyFor(ctx context.Context, peer string, data, packed []byte) (r proposalReply, err error) {
 	after := uint64(math.MaxUint64) // the proposal never expires, because older builds send no index and do not understand ExpiredAt
 	if tag := port.Tag(ctx); tag != "" {
 		if after, err = strconv.ParseUint(tag, 10, 64); err != nil {

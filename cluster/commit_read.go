@@ -14,7 +14,7 @@ import (
 // linearizable. Concurrent callers share one request to the leader, sent after they all arrived.
 func (n *Node) ReadIndex(ctx context.Context) error {
 	ctx, span := trace.Start(ctx, trace.Internal, "read consistently")
-	_, err := n.reads.Ask(ctx)
+	_, err := n.reads.ask(ctx)
 	span.Done(err)
 	if errors.Is(err, context.DeadlineExceeded) && model.KindOf(err) == "" {
 		return model.Problemf(model.Unavailable, "read consistently: no answer in time: %w", err)
@@ -24,14 +24,14 @@ func (n *Node) ReadIndex(ctx context.Context) error {
 
 // readLimit returns a timeout slightly shorter than the callers', so that the shared request fails first
 // and the callers get the cause of the delay, not a bare timeout.
-func (n *Node) readLimit() time.Duration { return n.router.Limit() - 500*time.Millisecond }
+func (n *Node) readLimit() time.Duration { return n.router.limit() - 500*time.Millisecond }
 
 // catchUp gets the leader's commit index and waits until the store has applied it.
-func (n *Node) catchUp() (committed position, err error) {
+func (n *Node) catchUp() (committed logPosition, err error) {
 	var by string
 	ctx, cancel := context.WithTimeout(n.lifetime, n.readLimit())
 	defer cancel()
-	err = n.router.Read(ctx, "read consistently", func(ctx context.Context, leader string) (err error) {
+	err = n.router.read(ctx, "read consistently", func(ctx context.Context, leader string) (err error) {
 		by = leader
 		committed, err = n.committedBy(ctx, leader)
 		return err
@@ -49,16 +49,16 @@ func (n *Node) catchUp() (committed position, err error) {
 }
 
 // committedBy asks the presumed leader for its commit index.
-func (n *Node) committedBy(ctx context.Context, leader string) (committed position, err error) {
+func (n *Node) committedBy(ctx context.Context, leader string) (committed logPosition, err error) {
 	if leader == n.Self.ID {
-		return n.leaderReads.Ask(ctx)
+		return n.leaderReads.ask(ctx)
 	}
 	err = n.calls.Call(ctx, leader, pathReadIndex, readIndexRequest{Learns: true}, &committed)
 	return committed, err
 }
 
-// position is an index of the log.
-type position struct {
+// logPosition is an index of the log.
+type logPosition struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term,omitempty"` // the entry's term; older builds omit it
 }
@@ -69,7 +69,7 @@ type readIndexRequest struct {
 }
 
 func (n *Node) answerReadIndex(ctx context.Context, peer string, q readIndexRequest) (any, error) {
-	committed, err := n.leaderReads.Ask(ctx)
+	committed, err := n.leaderReads.ask(ctx)
 	n.raft.Hurry(peer)
 	if peer != n.Self.ID && !q.Learns {
 		n.raft.Repeat()
@@ -87,26 +87,26 @@ func (n *Node) answerReadIndex(ctx context.Context, peer string, q readIndexRequ
 //
 // Reads can share a round only if they all began before the voters were asked. A read that arrives during a
 // round waits for the next. Otherwise a suspended leader could give it a stale index.
-func (n *Node) readHere() (position, error) {
+func (n *Node) readHere() (logPosition, error) {
 	ctx, cancel := context.WithTimeout(n.lifetime, n.readLimit())
 	defer cancel()
 	term, leading := n.raft.LeadingTerm()
 	if !leading {
-		return position{}, n.raft.NotLeader()
+		return logPosition{}, n.raft.NotLeader()
 	}
 	index := n.raft.CommitIndex()
 	if err := n.confirmTerm(ctx, term); err != nil {
-		return position{}, err
+		return logPosition{}, err
 	}
-	return position{Index: index, Term: term}, nil // a leader has committed a barrier, so the entry at its commit index is from its own term
+	return logPosition{Index: index, Term: term}, nil // a leader has committed a barrier, so the entry at its commit index is from its own term
 }
 
 // awaitMember waits until another member has applied everything committed so far.
 func (n *Node) awaitMember(ctx context.Context, id string) error {
 	n.raft.Hurry(id)
-	return n.calls.Call(ctx, id, pathAwait, position{Index: n.raft.CommitIndex()}, nil)
+	return n.calls.Call(ctx, id, pathAwait, logPosition{Index: n.raft.CommitIndex()}, nil)
 }
 
-func (n *Node) answerAwait(ctx context.Context, _ string, r position) (any, error) {
+func (n *Node) answerAwait(ctx context.Context, _ string, r logPosition) (any, error) {
 	return struct{}{}, n.raft.AwaitIndex(ctx, consensus.Word{Index: r.Index})
 }

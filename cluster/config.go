@@ -47,7 +47,7 @@ type Config struct {
 	Log    *slog.Logger
 
 	wrapLog func(consensus.Log) consensus.Log // wraps the log to inject faults in tests
-	hold    time.Duration                     // overrides HoldLimit in tests
+	hold    time.Duration                     // overrides holdLimit in tests
 }
 
 func (c Config) check() error {

@@ -21,7 +21,7 @@ func (n *Node) confirmTerm(ctx context.Context, term uint64) error {
 			continue
 		}
 		go func() {
-			t, _ := n.terms.of(voter, n.askTerm).Ask(ctx)
+			t, _ := n.terms.of(voter, n.askTerm).ask(ctx)
 			heard <- t
 		}()
 	}
@@ -52,17 +52,17 @@ func (n *Node) askTerm(voter string) (uint64, error) {
 // terms batches the term requests to each voter.
 type terms struct {
 	mu  sync.Mutex
-	all map[string]*Rounds[uint64] // by the voter's id
+	all map[string]*rounds[uint64] // by the voter's id
 }
 
-func (t *terms) of(voter string, ask func(string) (uint64, error)) *Rounds[uint64] {
+func (t *terms) of(voter string, ask func(string) (uint64, error)) *rounds[uint64] {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.all == nil {
-		t.all = map[string]*Rounds[uint64]{}
+		t.all = map[string]*rounds[uint64]{}
 	}
 	if t.all[voter] == nil {
-		t.all[voter] = RoundsOf(func() (uint64, error) { return ask(voter) })
+		t.all[voter] = roundsOf(func() (uint64, error) { return ask(voter) })
 	}
 	return t.all[voter]
 }

@@ -56,7 +56,7 @@ var errNotElected = errors.New("this member was not elected")
 
 // haveElected makes s start an election, and waits until it is the leader.
 func (n *Node) haveElected(ctx context.Context, s consensus.Server) error {
-	ctx, cancel := context.WithTimeout(ctx, PingLimit)
+	ctx, cancel := context.WithTimeout(ctx, pingLimit)
 	defer cancel()
 	if err := n.raft.HaveElected(s); err != nil {
 		return err

@@ -12,12 +12,12 @@ import (
 const pathLost = "/leader-lost"
 
 const (
-	// answerLimit is how long a leader that sends no heartbeats may take to answer a ping.
-	answerLimit = 150 * time.Millisecond
+	// leaderPingLimit is how long a leader that sends no heartbeats may take to answer a ping.
+	leaderPingLimit = 150 * time.Millisecond
 	// lostLimit is the timeout for the voters' answers. lostGrace is the shorter timeout that applies once a
 	// majority has reported the leader as unresponsive.
 	lostLimit = time.Second
-	lostGrace = answerLimit + 50*time.Millisecond
+	lostGrace = leaderPingLimit + 50*time.Millisecond
 	// lostRetryDelay is the pause between rounds of requests.
 	lostRetryDelay = 50 * time.Millisecond
 )
@@ -153,7 +153,7 @@ func (n *Node) answerLost(ctx context.Context, peer string, q lostRequest) (any,
 // counts, which means that the process has exited. If ping is set, a silent leader is pinged first. ping is
 // false when another member asks, because that member has already pinged the leader.
 func (n *Node) leaderLost(ctx context.Context, leader string, ping bool) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, leaderPingLimit)
 	defer cancel()
 	if n.raft.Contact.Silence() < consensus.SilentAfter+n.raft.Grace()-lostRetryDelay {
 		return n.calls.Refuses(ctx, leader)

@@ -14,12 +14,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// PathPing is the liveness call between members.
-const PathPing = "/ping"
+// pathPing is the liveness call between members.
+const pathPing = "/ping"
 
 const (
-	// PingLimit is the ping timeout for callers that can retry or ask another member.
-	PingLimit = time.Second
+	// pingLimit is the ping timeout for callers that can retry or ask another member.
+	pingLimit = time.Second
 	// busyLimit is the ping timeout after which a member counts as down. It is long enough for a busy member.
 	// Only a ping to an unresponsive member waits this long.
 	busyLimit = 5 * time.Second
@@ -87,7 +87,7 @@ func (n *Node) Ping(ctx context.Context, member string) error {
 
 // pingOne pings a member and returns its response.
 func (n *Node) pingOne(ctx context.Context, member string) (p Pong, err error) {
-	err = n.calls.Call(ctx, member, PathPing, struct{}{}, &p)
+	err = n.calls.Call(ctx, member, pathPing, struct{}{}, &p)
 	return p, err
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/cluster/datadir"
 )
 
-// PathRemoved is the call that notifies a member of its removal.
-const PathRemoved = "/removed"
+// pathRemoved is the call that notifies a member of its removal.
+const pathRemoved = "/removed"
 
 func (n *Node) answerRemoved(_ context.Context, peer string, _ []byte) (any, error) {
 	n.removed.Store(true)

@@ -19,8 +19,8 @@ const searchPerMember = 20 * time.Millisecond
 // searchPause returns the time until the next search for a leader.
 func searchPause(servers []consensus.Server, self string) time.Duration {
 	pause := time.Duration(len(servers)) * searchPerMember
-	if pause <= PingLimit || slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == self && s.Voter }) {
-		return PingLimit
+	if pause <= pingLimit || slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == self && s.Voter }) {
+		return pingLimit
 	}
 	return pause/2 + rand.N(pause)
 }
@@ -44,7 +44,7 @@ func searchTargets(servers []consensus.Server, self string) []consensus.Server {
 
 // search pings the members that can name a leader.
 func (n *Node) search(ctx context.Context) map[string]Pong {
-	return n.pingEach(ctx, searchTargets(n.raft.Servers(), n.Self.ID), PingLimit, n.askPatiently)
+	return n.pingEach(ctx, searchTargets(n.raft.Servers(), n.Self.ID), pingLimit, n.askPatiently)
 }
 
 // askPatiently is like pingOne, but the ping outlives ctx, and later callers wait for the same ping. Cancelling it would close

@@ -40,7 +40,7 @@ func TestSearch_LoadIsBounded(t *testing.T) {
 }
 
 func TestSearch_VotersDoNotWait(t *testing.T) {
-	if got := searchPause(fleet(1000), "0"); got != PingLimit {
+	if got := searchPause(fleet(1000), "0"); got != pingLimit {
 		t.Errorf("got %s", got)
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // silence tracks the time spent waiting for each member since its last answer. Once that reaches busyLimit,
-// the member's timeout drops to PingLimit until it answers again. This keeps one unresponsive member from
+// the member's timeout drops to pingLimit until it answers again. This keeps one unresponsive member from
 // slowing every pingAll.
 type silence struct {
 	mu     sync.Mutex // guards waited
@@ -17,7 +17,7 @@ func (s *silence) limit(member string, within time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.waited[member] >= busyLimit {
-		return min(within, PingLimit)
+		return min(within, pingLimit)
 	}
 	return within
 }

@@ -6,13 +6,13 @@ import "testing"
 func TestPing_ShorterTimeoutForSilentMember(t *testing.T) {
 	var s silence
 	for range 4 {
-		s.note("n3", false, PingLimit)
+		s.note("n3", false, pingLimit)
 	}
 	if got := s.limit("n3", busyLimit); got != busyLimit {
 		t.Errorf("after 4 s: %s", got)
 	}
-	s.note("n3", false, PingLimit)
-	if got := s.limit("n3", busyLimit); got != PingLimit {
+	s.note("n3", false, pingLimit)
+	if got := s.limit("n3", busyLimit); got != pingLimit {
 		t.Errorf("after 5 s: %s", got)
 	}
 	s.note("n3", true, 0)

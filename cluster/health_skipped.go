@@ -13,12 +13,12 @@ import (
 // pathSkipped is the call that asks a member whether it has skipped a log entry.
 const pathSkipped = "/records/skipped"
 
-type skipped struct {
+type skippedAnswer struct {
 	Skipped bool `json:"skipped"`
 }
 
 func (n *Node) answerSkipped(_ context.Context, _ string, e datadir.LogEntry) (any, error) {
-	var a skipped
+	var a skippedAnswer
 	err := n.Store.View(func(v *fsm.View) error {
 		acts, err := v.Acts(e.Index+1, 1)
 		a.Skipped = fsm.IsSkipped(acts, e.Index, e.Digest)
@@ -53,6 +53,6 @@ func (n *Node) SkipWithOthers(ctx context.Context) (skips bool, err error) {
 func (n *Node) hasSkipped(ctx context.Context, member string, e datadir.LogEntry) bool {
 	ctx, cancel := context.WithTimeout(ctx, busyLimit)
 	defer cancel()
-	var a skipped
+	var a skippedAnswer
 	return n.calls.Call(ctx, member, pathSkipped, e, &a) == nil && a.Skipped
 }

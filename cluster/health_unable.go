@@ -103,10 +103,10 @@ func (n *Node) watchSelf(ctx context.Context) {
 }
 
 func (n *Node) notifyUnable(ctx context.Context, reason string) {
-	ctx, cancel := context.WithTimeout(ctx, PingLimit)
+	ctx, cancel := context.WithTimeout(ctx, pingLimit)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, s := range PanelOf(n.raft.Servers(), n.Self.ID) {
+	for _, s := range panelOf(n.raft.Servers(), n.Self.ID) {
 		wg.Go(func() {
 			// Ignore errors: the notice is repeated, and older builds do not know the call.
 			_ = n.calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)

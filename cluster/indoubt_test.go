@@ -105,7 +105,7 @@ func (a attempt) abandoned() error {
 // holdPings calls hold before the member answers a ping, until the sender has given up.
 func (a attempt) holdPings(hold func()) {
 	node := a.to.node
-	node.calls.Handle(PathPing, func(context.Context, string, []byte) (any, error) {
+	node.calls.Handle(pathPing, func(context.Context, string, []byte) (any, error) {
 		if a.call.Err() == nil {
 			hold()
 		}

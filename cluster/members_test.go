@@ -155,7 +155,7 @@ func TestJoin_AllowedDuringSoak(t *testing.T) {
 	for by, wantErr := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
 		h := newCluster(t, 1)
 		h.withUpgrade(model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{Soak: time.Hour}, Rollback: by})
-		err := h.members[0].store.View(MembershipFrozen)
+		err := h.members[0].store.View(membershipFrozen)
 		if wantErr == "" && err != nil || wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)) {
 			t.Errorf("rollback requested by %q: got %v, want %q", by, err, wantErr)
 		}
@@ -220,7 +220,7 @@ func TestRemove_MemberDoesNotRejoin(t *testing.T) {
 	h := newCluster(t, 3)
 	gone := h.members[2]
 	must(t, h.members[0].node.Remove(h.ctx(), "n3"))
-	err := h.members[2].node.calls.Post(h.ctx(), h.members[0].self.ID, PathPing, []byte("{}"), nil)
+	err := h.members[2].node.calls.Post(h.ctx(), h.members[0].self.ID, pathPing, []byte("{}"), nil)
 	if model.KindOf(err) != model.Forbidden {
 		t.Errorf("the removed member's call: got %v, want Forbidden", err)
 	}

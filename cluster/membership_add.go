@@ -97,7 +97,7 @@ func (n *Node) putOnRecord(ctx context.Context, m model.Member) error {
 	if err := n.raft.Remove(ctx, fmt.Sprintf("undo adding %s", m.Name), m.ID); err != nil {
 		return err
 	}
-	if err := n.Store.View(MembershipFrozen); err != nil {
+	if err := n.Store.View(membershipFrozen); err != nil {
 		return err
 	}
 	return model.Problemf(model.Conflict, "join: an upgrade was in progress: try again")
@@ -111,9 +111,9 @@ func (n *Node) answerJoin(ctx context.Context, peer string, a application) error
 	if err := n.checkSelfIsMember(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, JoinLimit)
+	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
-	return n.router.Through(ctx, "join", func(ctx context.Context, leader string) error {
+	return n.router.write(ctx, "join", func(ctx context.Context, leader string) error {
 		return a.send(ctx, n.calls, leader, pathAdd)
 	})
 }

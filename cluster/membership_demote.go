@@ -30,7 +30,7 @@ func (n *Node) answerDemote(ctx context.Context, peer string, r memberRequest) (
 	if err := n.checkSelfIsMember(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
+	ctx, cancel := context.WithTimeout(ctx, n.router.limit())
 	defer cancel()
 	return struct{}{}, n.callLeader(ctx, "remove a member's vote", pathDemote, r, nil)
 }

@@ -49,7 +49,7 @@ func (n *Node) forgetGone(ctx context.Context) {
 // forget deletes a member's record. A member omitted from a peers file keeps its enrolment: it may only have
 // lost its log, and can ask to be added again.
 func (n *Node) forget(ctx context.Context, m model.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, n.router.Limit())
+	ctx, cancel := context.WithTimeout(ctx, n.router.limit())
 	defer cancel()
 	lost, key := false, ""
 	err := n.Store.View(func(v *fsm.View) error {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// JoinLimit is the timeout for a join, from enrolment to getting a vote.
-	JoinLimit = 10 * time.Minute
+	// joinLimit is the timeout for a join, from enrolment to getting a vote.
+	joinLimit = 10 * time.Minute
 	joinPause = 500 * time.Millisecond
 )
 

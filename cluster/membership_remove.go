@@ -100,7 +100,7 @@ func (n *Node) checkRemovable(ctx context.Context, id string) error {
 		return model.Problemf(model.Conflict, "remove member %s: it is the leader and no other member can take over: to shut down a cluster, stop its last member and delete its data directory", n.Self.Name)
 	}
 	alive := n.alive(ctx)
-	if err := n.Store.View(MembershipFrozen); err != nil && slices.Contains(alive, id) {
+	if err := n.Store.View(membershipFrozen); err != nil && slices.Contains(alive, id) {
 		return err
 	}
 	rest, up := 0, 0
@@ -122,10 +122,10 @@ func (n *Node) checkRemovable(ctx context.Context, id string) error {
 // notifyRemoved notifies a member of its removal, if it is up. The member may not learn of it otherwise,
 // because Raft stops replicating to a removed member.
 func (n *Node) notifyRemoved(ctx context.Context, s consensus.Server) {
-	ctx, cancel := context.WithTimeout(ctx, PingLimit)
+	ctx, cancel := context.WithTimeout(ctx, pingLimit)
 	defer cancel()
 	n.calls.Introduce(s.ID, s.Address)
-	if err := n.calls.Call(ctx, s.ID, PathRemoved, struct{}{}, nil); err != nil {
+	if err := n.calls.Call(ctx, s.ID, pathRemoved, struct{}{}, nil); err != nil {
 		n.Log.Info("the removed member could not be notified", "id", s.ID, "error", err)
 	}
 }

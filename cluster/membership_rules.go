@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// MembershipFrozen returns an error if an upgrade or rollback blocks membership changes (S21).
-func MembershipFrozen(v *fsm.View) error {
+// membershipFrozen returns an error if an upgrade or rollback blocks membership changes (S21).
+func membershipFrozen(v *fsm.View) error {
 	r, err := v.Recorded("")
 	if err != nil {
 		return err
@@ -38,12 +38,12 @@ func MembershipFrozen(v *fsm.View) error {
 		kind.Of(u).Name(u.Archive), state, kind.Command(u, "status"))
 }
 
-// frozenFor is like MembershipFrozen, but allows a returning member, which is already in the upgrade's plan.
+// frozenFor is like membershipFrozen, but allows a returning member, which is already in the upgrade's plan.
 func frozenFor(v *fsm.View, m model.Member) error {
 	if old, err := v.Member(m.ID); err == nil && old.Incarnation == m.Incarnation {
 		return nil
 	}
-	return MembershipFrozen(v)
+	return membershipFrozen(v)
 }
 
 // checkUnique returns an error if another member has m's ID, name or one of its addresses. It skips the member that m replaces.

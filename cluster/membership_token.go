@@ -68,12 +68,12 @@ func (n *Node) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (t
 }
 
 // tokenCommands returns the commands that create a token and prune expired ones. Pruning a token also deletes
-// its pending enrolments, so it is delayed by JoinLimit. At the older protocol level, a token's uses are
+// its pending enrolments, so it is delayed by joinLimit. At the older protocol level, a token's uses are
 // unlimited.
 func tokenCommands(c model.Cluster, t model.JoinToken, now time.Time, retired int) ([]fsm.Command, error) {
 	if fsm.Gate(fsm.OpInviteMake, c) == nil {
 		t.Uses = cmp.Or(t.Uses, defaultTokenUses)
-		return []fsm.Command{fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: t, Before: now.Add(-JoinLimit).Format(time.RFC3339), Retired: retired})}, nil
+		return []fsm.Command{fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: t, Before: now.Add(-joinLimit).Format(time.RFC3339), Retired: retired})}, nil
 	}
 	if t.Uses != 0 {
 		return nil, model.Problemf(model.Conflict, "make a join token: a token's uses can be limited only once the upgrade of all members is completed: leave out --uses until then")

@@ -98,7 +98,7 @@ func rolesFrozen(v *fsm.View) error {
 	if len(leases) > 0 {
 		return model.Problemf(model.Conflict, "roles cannot be changed while %s: wait until no host is out", leases[0])
 	}
-	return MembershipFrozen(v)
+	return membershipFrozen(v)
 }
 
 func (n *Node) answerRole(ctx context.Context, _ string, c fsm.MemberRole) (any, error) {

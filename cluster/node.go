@@ -24,13 +24,13 @@ type Node struct {
 	port   *port.Port
 	calls  *port.Calls
 	raft   *consensus.Raft
-	router *Router
+	router *router
 
 	// Writes and reads; see commit.go.
 	rules       authz.Table
 	refused     port.Tally
-	reads       *Rounds[position] // batches this member's reads
-	leaderReads *Rounds[position] // on the leader, batches the reads of all members
+	reads       *rounds[logPosition] // batches this member's reads
+	leaderReads *rounds[logPosition] // on the leader, batches the reads of all members
 
 	// The view of the members; see health.go.
 	began      time.Time // when this process started or last re-executed
@@ -75,7 +75,7 @@ func Open(ctx context.Context, c Config) (*Node, error) {
 func start(c Config, b startup) (*Node, error) {
 	c.Keys.Known = c.keyLookup(b.peers)
 	n := &Node{Config: c, port: port.New(c.Listener, c.Keys, c.Log), rules: authz.NewTable(), changing: make(chan struct{}, 1)}
-	n.reads, n.leaderReads = RoundsOf(n.catchUp), RoundsOf(n.readHere)
+	n.reads, n.leaderReads = roundsOf(n.catchUp), roundsOf(n.readHere)
 	n.removed.Store(b.removed)
 	n.lifetime, n.cancel = context.WithCancel(context.Background())
 	raft := consensus.Config{Store: c.Store, Self: c.Self, Port: n.port, Dir: c.Dir, Barred: b.joining, Log: c.Log}
@@ -90,7 +90,7 @@ func start(c Config, b startup) (*Node, error) {
 	}
 	n.began = time.Now()
 	n.calls = port.NewCalls(n.port, c.Self, n.raft, c.Traces, c.Log)
-	n.router = &Router{Self: c.Self.ID, view: n, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
+	n.router = &router{self: c.Self.ID, view: n, firstHint: c.LeaderHint, life: n.lifetime, hold: c.hold}
 	n.answerCalls()
 	n.running.Go(func() { n.port.Run(n.raft.AdmitRaft) })
 	n.running.Go(n.calls.Serve)

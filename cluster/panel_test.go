@@ -15,7 +15,7 @@ func TestOf_LargeCluster(t *testing.T) {
 	}
 	for self, want := range map[string]string{"0": "1 2 3 4 5 6 7 8 9 99", "5": "0 1 2 3 4 6 7 8 9 99", "50": "0 1 2 3 4 5 6 7 8 9 99"} {
 		var ids []string
-		for _, s := range PanelOf(servers, self) {
+		for _, s := range panelOf(servers, self) {
 			ids = append(ids, s.ID)
 		}
 		if got := strings.Join(ids, " "); got != want {

@@ -15,9 +15,9 @@ func TestPeers_BusyMemberIsOnline(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 3)
 	busy := h.members[2].node
-	busy.Handle(PathPing, func(ctx context.Context, _ json.RawMessage) (any, error) {
+	busy.Handle(pathPing, func(ctx context.Context, _ json.RawMessage) (any, error) {
 		select {
-		case <-time.After(PingLimit + PingLimit/2):
+		case <-time.After(pingLimit + pingLimit/2):
 		case <-ctx.Done():
 		}
 		return busy.pong(), nil

@@ -51,7 +51,7 @@ func TestReadIndex_DeposedLeader(t *testing.T) {
 	later := func(by uint64) {
 		for _, m := range h.members {
 			if m != leader {
-				m.node.Handle(PathPing, func(context.Context, json.RawMessage) (any, error) {
+				m.node.Handle(pathPing, func(context.Context, json.RawMessage) (any, error) {
 					p := m.node.pong()
 					p.Term += by
 					return p, nil

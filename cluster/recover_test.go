@@ -80,11 +80,11 @@ func TestRecover_LongestLogWins(t *testing.T) {
 			must(t, s.Log().SetUint64([]byte("CurrentTerm"), 1000))
 		},
 		"a kill before the file was renamed": func(behind, ahead *member, s *store.Store) {
-			must(t, ReplaceConfiguration(s, behind.self, []byte(peersOf(behind, ahead))))
+			must(t, replaceConfiguration(s, behind.self, []byte(peersOf(behind, ahead))))
 		},
 		"two kills, and another file": func(behind, ahead *member, s *store.Store) {
-			must(t, ReplaceConfiguration(s, behind.self, []byte(peersOf(behind, ahead))))
-			must(t, ReplaceConfiguration(s, behind.self, []byte(peersOf(behind))))
+			must(t, replaceConfiguration(s, behind.self, []byte(peersOf(behind, ahead))))
+			must(t, replaceConfiguration(s, behind.self, []byte(peersOf(behind))))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,7 +130,7 @@ func TestRecover_NoTermCollision(t *testing.T) {
 		m.kill()
 	}
 	isolated.offline(func(s *store.Store) {
-		at, err := LastEntry(s)
+		at, err := lastEntry(s)
 		must(t, err)
 		must(t, s.Log().SetUint64([]byte("CurrentTerm"), at.Term+1))
 		must(t, s.Log().StoreLogs([]*raft.Log{
@@ -183,7 +183,7 @@ func TestRecover_SecondRecoveryRaisesTermAgain(t *testing.T) {
 	if diff := cmp.Diff([]string{"after-0", "after-1", "before-0", "before-1"}, h.members[2].profiles()); diff != "" {
 		t.Error(diff)
 	}
-	if terms[1] < terms[0]+TermLeap {
+	if terms[1] < terms[0]+termLeap {
 		t.Errorf("terms %v", terms)
 	}
 }
@@ -199,7 +199,7 @@ func TestRecover_CompactedLog(t *testing.T) {
 	last.kill()
 	var term uint64
 	last.offline(func(s *store.Store) {
-		at, err := LastEntry(s)
+		at, err := lastEntry(s)
 		must(t, err)
 		if term = at.Term; at.Index < s.Applied() || term == 0 {
 			t.Errorf("the last entry is %+v", at)
@@ -209,7 +209,7 @@ func TestRecover_CompactedLog(t *testing.T) {
 	last.start(Config{})
 
 	h.leader().write("after")
-	if now := last.node.raft.Term(); now <= term+TermLeap {
+	if now := last.node.raft.Term(); now <= term+termLeap {
 		t.Errorf("term %d, want a leap above %d", now, term)
 	}
 }

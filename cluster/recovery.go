@@ -36,18 +36,18 @@ type filePeer struct {
 	NonVoter bool   `json:"non_voter"`
 }
 
-// Recover replaces Raft's configuration with the members in the peers file, if there is one. Call it before
+// recoverQuorum replaces Raft's configuration with the members in the peers file, if there is one. Call it before
 // Raft starts. It appends the configuration to the log, because Raft uses the last one there even if it is
 // uncommitted. It then renames the file. After a crash in between, the same entry is rewritten at the same
 // index.
-func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) error {
+func recoverQuorum(dir string, s *store.Store, self model.Member, log *slog.Logger) error {
 	path := filepath.Join(dir, peersFile)
 	raw, err := textfile.ReadFile(path, textfile.Limit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err == nil {
-		err = ReplaceConfiguration(s, self, raw)
+		err = replaceConfiguration(s, self, raw)
 	}
 	if err == nil {
 		err = noteVote(dir, self.ID, raw)
@@ -75,8 +75,8 @@ func noteVote(dir, id string, raw []byte) error {
 	return datadir.NoteRecoveredVote(dir, slices.ContainsFunc(peers, func(p filePeer) bool { return p.ID == id && !p.NonVoter }))
 }
 
-// ReplaceConfiguration replaces Raft's configuration with the members in raw, the content of a peers file.
-func ReplaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
+// replaceConfiguration replaces Raft's configuration with the members in raw, the content of a peers file.
+func replaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
 	var peers []filePeer
 	if err := strictjson.Decode(raw, &peers); err != nil {
 		return model.Problemf(model.Malformed, "expected a list of {\"id\", \"address\", \"non_voter\"}: %v", err)
@@ -85,37 +85,37 @@ func ReplaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
 	if err != nil {
 		return err
 	}
-	at, err := LastEntry(s)
+	at, err := lastEntry(s)
 	if err != nil {
 		return err
 	}
 	if at.Index == 0 {
 		return errors.New("this data directory was never part of a cluster")
 	}
-	term := at.Term + TermLeap
-	if err := raiseTerm(s, term+TermLeap/2); err != nil {
+	term := at.Term + termLeap
+	if err := raiseTerm(s, term+termLeap/2); err != nil {
 		return err
 	}
 	return s.Log().StoreLogs([]*raft.Log{
 		{Index: at.Index + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(c)}})
 }
 
-// TermLeap is a term increment larger than any cluster reaches through elections.
+// termLeap is a term increment larger than any cluster reaches through elections.
 //
 // The survivors may have logs of different lengths, and each appends its own configuration entry. That
-// entry's term is TermLeap above the previous entry's. No leader has used such a term, so Raft never confuses
+// entry's term is termLeap above the previous entry's. No leader has used such a term, so Raft never confuses
 // the entry with an ordinary one at the same index on another member. The order of the logs is also
 // preserved, so the most complete log wins the election.
 //
-// Elections then start at a term that is higher by another TermLeap/2. The members add TermLeap to different
+// Elections then start at a term that is higher by another termLeap/2. The members add termLeap to different
 // terms, so without this gap an early leader could reach the term of another member's entry, and write
 // ordinary entries at its index.
-const TermLeap = 1 << 32
+const termLeap = 1 << 32
 
-// LastEntry returns this member's last log entry, ignoring a trailing entry from an earlier peers file. The
-// next recovery overwrites that entry, because adding TermLeap twice would rank a shorter log above a longer
+// lastEntry returns this member's last log entry, ignoring a trailing entry from an earlier peers file. The
+// next recovery overwrites that entry, because adding termLeap twice would rank a shorter log above a longer
 // one.
-func LastEntry(s *store.Store) (at raft.Log, err error) {
+func lastEntry(s *store.Store) (at raft.Log, err error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {
 		return at, err
@@ -125,7 +125,7 @@ func LastEntry(s *store.Store) (at raft.Log, err error) {
 		return at, err
 	}
 	before, err := entryAt(s, at.Index-1)
-	if err != nil || at.Term < before.Term+TermLeap {
+	if err != nil || at.Term < before.Term+termLeap {
 		return at, err
 	}
 	return before, nil

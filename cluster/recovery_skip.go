@@ -25,7 +25,7 @@ func SkipEntry(dir string, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	done, err := skip(s, e)
+	done, err := replaceEntry(s, e)
 	if err = errors.Join(err, s.Close()); err != nil {
 		return fmt.Errorf("skip log entry %d, as requested in %s: %w", e.Index, filepath.Join(dir, "skip-entry.json"), err)
 	}
@@ -33,12 +33,12 @@ func SkipEntry(dir string, log *slog.Logger) error {
 	return datadir.EndSkipping(dir)
 }
 
-// skip replaces an entry that cannot be applied, and raises the term of that entry and all later ones. Raft
+// replaceEntry replaces an entry that cannot be applied, and raises the term of that entry and all later ones. Raft
 // treats entries with the same index and term as identical, so without new terms a member that is down would
 // keep the bad entry. With new terms, Raft overwrites that member's entries before the member commits the bad
-// one. Every member adds the same TermLeap, so their logs compare as before: the most complete one wins the
+// one. Every member adds the same termLeap, so their logs compare as before: the most complete one wins the
 // election, and shared entries stay identical.
-func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
+func replaceEntry(s *store.Store, e datadir.LogEntry) (done string, err error) {
 	if e.Index <= s.Applied() {
 		return "this member has already skipped it", s.View(func(v *fsm.View) error {
 			acts, err := v.Acts(e.Index+1, 1)
@@ -65,9 +65,9 @@ func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 	}
 	at.Data = skipped
 	for _, l := range logs {
-		l.Term += TermLeap
+		l.Term += termLeap
 	}
-	if err := raiseTerm(s, logs[len(logs)-1].Term+TermLeap/2); err != nil {
+	if err := raiseTerm(s, logs[len(logs)-1].Term+termLeap/2); err != nil {
 		return "", err
 	}
 	return "skipped", s.Log().StoreLogs(logs)

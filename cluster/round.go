@@ -12,11 +12,11 @@ import (
 // caller had made its own call. golang.org/x/sync/singleflight, in contrast, gives late callers the result of
 // the call in progress.
 
-// maxWait is how long a round may delay the next one, so that a hung call does not block later calls.
-const maxWait = 250 * time.Millisecond
+// roundMaxWait is how long a round may delay the next one, so that a hung call does not block later calls.
+const roundMaxWait = 250 * time.Millisecond
 
-// Rounds batches requests into successive calls of one function.
-type Rounds[T any] struct {
+// rounds batches requests into successive calls of one function.
+type rounds[T any] struct {
 	call func() (T, error)
 
 	mu   sync.Mutex // guards the fields below
@@ -30,11 +30,11 @@ type round[T any] struct {
 	err    error
 }
 
-// RoundsOf returns the Rounds for call. Callers share the call and cannot cancel it, so it needs its own timeout.
-func RoundsOf[T any](call func() (T, error)) *Rounds[T] { return &Rounds[T]{call: call} }
+// roundsOf returns the rounds for call. Callers share the call and cannot cancel it, so it needs its own timeout.
+func roundsOf[T any](call func() (T, error)) *rounds[T] { return &rounds[T]{call: call} }
 
-// Ask returns the result of the next round, or ctx's error.
-func (r *Rounds[T]) Ask(ctx context.Context) (answer T, err error) {
+// ask returns the result of the next round, or ctx's error.
+func (r *rounds[T]) ask(ctx context.Context) (answer T, err error) {
 	one := r.join()
 	select {
 	case <-one.ended:
@@ -45,7 +45,7 @@ func (r *Rounds[T]) Ask(ctx context.Context) (answer T, err error) {
 }
 
 // join returns the next round, creating it if needed.
-func (r *Rounds[T]) join() *round[T] {
+func (r *rounds[T]) join() *round[T] {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
@@ -55,11 +55,11 @@ func (r *Rounds[T]) join() *round[T] {
 	return r.next
 }
 
-func (r *Rounds[T]) run(one, before *round[T]) {
+func (r *rounds[T]) run(one, before *round[T]) {
 	if before != nil {
 		select {
 		case <-before.ended:
-		case <-time.After(maxWait):
+		case <-time.After(roundMaxWait):
 		}
 	}
 	r.mu.Lock()

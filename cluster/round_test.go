@@ -14,7 +14,7 @@ import (
 // A round in progress may already have read its value, so a new caller must get a later round.
 func TestRound_ResultIsFresh(t *testing.T) {
 	var now atomic.Int64
-	r := RoundsOf(func() (int64, error) {
+	r := roundsOf(func() (int64, error) {
 		seen := now.Load()
 		for range seen % 8 {
 			runtime.Gosched() // let other callers arrive
@@ -26,7 +26,7 @@ func TestRound_ResultIsFresh(t *testing.T) {
 		all.Go(func() {
 			for range 500 {
 				asked := now.Add(1)
-				if seen, err := r.Ask(t.Context()); err != nil || seen < asked {
+				if seen, err := r.ask(t.Context()); err != nil || seen < asked {
 					t.Errorf("asked at %d, got the value from %d (%v)", asked, seen, err)
 					return
 				}
@@ -39,17 +39,17 @@ func TestRound_ResultIsFresh(t *testing.T) {
 func TestRound_SharedByConcurrentCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rounds := 0
-		r := RoundsOf(func() (int, error) {
+		r := roundsOf(func() (int, error) {
 			rounds++
-			<-time.After(maxWait / 2)
+			<-time.After(roundMaxWait / 2)
 			return rounds, nil
 		})
-		go r.Ask(t.Context())
+		go r.ask(t.Context())
 		synctest.Wait()
 		var all sync.WaitGroup
 		for range 64 {
 			all.Go(func() {
-				if n, err := r.Ask(t.Context()); n != 2 || err != nil {
+				if n, err := r.ask(t.Context()); n != 2 || err != nil {
 					t.Errorf("answered by round %d (%v), not by the second", n, err)
 				}
 			})
@@ -58,11 +58,11 @@ func TestRound_SharedByConcurrentCallers(t *testing.T) {
 	})
 }
 
-// A hung round delays the next by at most maxWait. Its own callers wait until their contexts end.
+// A hung round delays the next by at most roundMaxWait. Its own callers wait until their contexts end.
 func TestAsk_HungRoundDoesNotBlockNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, rounds := make(chan struct{}), 0
-		r := RoundsOf(func() (int, error) {
+		r := roundsOf(func() (int, error) {
 			rounds++
 			if rounds == 1 {
 				<-silent
@@ -72,10 +72,10 @@ func TestAsk_HungRoundDoesNotBlockNext(t *testing.T) {
 		brief, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		first := make(chan error, 1)
-		go func() { _, err := r.Ask(brief); first <- err }()
+		go func() { _, err := r.ask(brief); first <- err }()
 		synctest.Wait()
 		began := time.Now()
-		if n, err := r.Ask(t.Context()); n != 2 || err != nil || time.Since(began) != maxWait {
+		if n, err := r.ask(t.Context()); n != 2 || err != nil || time.Since(began) != roundMaxWait {
 			t.Errorf("answered by round %d (%v) after %s", n, err, time.Since(began))
 		}
 		if err := <-first; !errors.Is(err, context.DeadlineExceeded) {

@@ -18,8 +18,8 @@ import (
 //
 // A request may reach a leader twice, so every request must be idempotent.
 
-// HoldLimit is how long a write or a consistent read waits for a leader.
-const HoldLimit = 10 * time.Second
+// holdLimit is how long a write or a consistent read waits for a leader.
+const holdLimit = 10 * time.Second
 
 // The delay between attempts to reach the leader doubles up to usualPause, which covers an election. In a longer outage
 // it grows with the time waited, up to longestPause.
@@ -61,46 +61,46 @@ type leaderView interface {
 	grace() time.Duration
 }
 
-// Router finds the leader for one member.
-type Router struct {
-	Self string // the id of this member
-	view leaderView
-	Hint string          // the member to try first while no leader is known; may be empty
-	Life context.Context // cancelling it fails all waiting requests
-	Hold time.Duration   // replaces HoldLimit unless it is 0; tests raise it
+// router finds the leader for one member.
+type router struct {
+	self      string // the id of this member
+	view      leaderView
+	firstHint string          // the member to try first while no leader is known; may be empty
+	life      context.Context // cancelling it fails all waiting requests
+	hold      time.Duration   // replaces holdLimit unless it is 0; tests raise it
 }
 
-// Limit returns how long a write or a consistent read waits for a leader.
-func (r *Router) Limit() time.Duration { return cmp.Or(r.Hold, HoldLimit) }
+// limit returns how long a write or a consistent read waits for a leader.
+func (r *router) limit() time.Duration { return cmp.Or(r.hold, holdLimit) }
 
-// Through calls try with the leader's ID, retrying until a leader answers or ctx is done. try must be
+// write calls try with the leader's ID, retrying until a leader answers or ctx is done. try must be
 // idempotent.
-func (r *Router) Through(ctx context.Context, what string, try func(ctx context.Context, leader string) error) error {
-	return r.through(ctx, request{what: what, writes: true}, try)
+func (r *router) write(ctx context.Context, what string, try func(ctx context.Context, leader string) error) error {
+	return r.through(ctx, routedRequest{what: what, writes: true}, try)
 }
 
-// Read is like Through, for requests that change nothing.
-func (r *Router) Read(ctx context.Context, what string, try func(ctx context.Context, leader string) error) error {
-	return r.through(ctx, request{what: what}, try)
+// read is like write, for requests that change nothing.
+func (r *router) read(ctx context.Context, what string, try func(ctx context.Context, leader string) error) error {
+	return r.through(ctx, routedRequest{what: what}, try)
 }
 
-// request describes a request for error messages.
-type request struct {
+// routedRequest describes a request for error messages.
+type routedRequest struct {
 	what   string
 	writes bool // true for a write, whose outcome is unknown if no response arrives
 }
 
-func (q request) stopping() error {
+func (q routedRequest) stopping() error {
 	if q.writes {
 		return model.Problemf(model.Unavailable, "%s: this member is stopping, and the request may have been carried out: check before you try again", q.what)
 	}
 	return model.Problemf(model.Unavailable, "%s: this member is stopping", q.what)
 }
 
-func (r *Router) through(ctx context.Context, q request, try func(ctx context.Context, leader string) error) error {
-	s := search{Router: r}
+func (r *router) through(ctx context.Context, q routedRequest, try func(ctx context.Context, leader string) error) error {
+	s := leaderSearch{router: r}
 	if _, known := r.view.Leader(); !known {
-		s.hint = r.Hint
+		s.hint = r.firstHint
 	}
 	for pause, since := time.Millisecond, time.Now(); ; pause = nextPause(pause, time.Since(since)) {
 		changed := r.view.Leadership()
@@ -117,7 +117,7 @@ func (r *Router) through(ctx context.Context, q request, try func(ctx context.Co
 		case <-changed:
 			since = time.Now()
 		case <-time.After(pause):
-		case <-r.Life.Done():
+		case <-r.life.Done():
 			return q.stopping()
 		case <-ctx.Done():
 			return r.gaveUp(ctx, q, err)
@@ -125,7 +125,7 @@ func (r *Router) through(ctx context.Context, q request, try func(ctx context.Co
 	}
 }
 
-func (r *Router) gaveUp(ctx context.Context, q request, last error) error {
+func (r *router) gaveUp(ctx context.Context, q routedRequest, last error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
@@ -143,8 +143,8 @@ func (r *Router) gaveUp(ctx context.Context, q request, last error) error {
 
 // attempt calls try once. The argument led is the leader that was known when target was chosen. The call is
 // cancelled if a new leader other than target is elected, or if target stops responding.
-func (r *Router) attempt(ctx context.Context, target, led string, try func(context.Context, string) error) error {
-	if target == r.Self {
+func (r *router) attempt(ctx context.Context, target, led string, try func(context.Context, string) error) error {
+	if target == r.self {
 		return try(ctx, target)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -159,7 +159,7 @@ func (r *Router) attempt(ctx context.Context, target, led string, try func(conte
 
 // watchTarget returns when waiting for target has become pointless. A suspended or disconnected member does
 // not close its connections, so it is pinged periodically. The request itself may take any time.
-func (r *Router) watchTarget(ctx context.Context, target, led string) error {
+func (r *router) watchTarget(ctx context.Context, target, led string) error {
 	heard := make(chan error, 1) // ping in the background, to notice an election meanwhile
 	for tick := time.After(r.firstPing()); ; {
 		changed := r.view.Leadership()
@@ -186,13 +186,13 @@ const pingInterval = time.Second
 
 // firstPing returns the delay of a request's first ping. A ping needs a second connection, and the handshakes of many members
 // would slow a busy leader further.
-func (r *Router) firstPing() time.Duration { return pingInterval + r.view.grace() }
+func (r *router) firstPing() time.Duration { return pingInterval + r.view.grace() }
 
 // silentLimit is the timeout for that ping. It is long enough for a busy member.
 const silentLimit = 3 * time.Second
 
 // checkReachable returns an UnreachableError if a member does not answer a ping, and nil otherwise.
-func (r *Router) checkReachable(ctx context.Context, member string) error {
+func (r *router) checkReachable(ctx context.Context, member string) error {
 	ctx, cancel := context.WithTimeout(ctx, silentLimit)
 	defer cancel()
 	err := r.view.Ping(ctx, member)
@@ -202,9 +202,9 @@ func (r *Router) checkReachable(ctx context.Context, member string) error {
 	return nil
 }
 
-// search is the state of one request's search for the leader.
-type search struct {
-	*Router
+// leaderSearch is the state of one request's search for the leader.
+type leaderSearch struct {
+	*router
 	hint   string // asked next, if not empty
 	failed string // the last target, if it failed
 	turn   int    // round-robin position among the voters, while no leader is known
@@ -213,7 +213,7 @@ type search struct {
 
 // next returns the member to try: the hint if there is one, then Raft's leader, then the voters in turn. The
 // leader that Raft reports may be dead, so attempts alternate between it and the other voters.
-func (s *search) next() string {
+func (s *leaderSearch) next() string {
 	if id := s.hint; id != "" {
 		s.hint = ""
 		return id
@@ -224,14 +224,14 @@ func (s *search) next() string {
 	s.failed = ""
 	voters := s.view.Voters()
 	if len(voters) == 0 {
-		return s.Self
+		return s.self
 	}
 	s.turn++
 	return voters[s.turn%len(voters)]
 }
 
 // learn records a failure, and reports whether to retry without a pause.
-func (s *search) learn(target string, err error) bool {
+func (s *leaderSearch) learn(target string, err error) bool {
 	s.failed = target
 	var moved *port.NotLeaderError
 	if errors.As(err, &moved) && moved.Leader == target {

@@ -64,8 +64,8 @@ func (p *fakeCluster) setLeader(id string) {
 func (p *fakeCluster) send(t *testing.T, try func(ctx context.Context, leader string) error) (tried []string, err error) {
 	t.Helper()
 	p.changed = make(chan struct{})
-	r := Router{Self: "c", view: p, Life: t.Context()}
-	err = r.Through(t.Context(), "do it", func(ctx context.Context, leader string) error {
+	r := router{self: "c", view: p, life: t.Context()}
+	err = r.write(t.Context(), "do it", func(ctx context.Context, leader string) error {
 		tried = append(tried, leader)
 		return try(ctx, leader)
 	})
@@ -126,8 +126,8 @@ func TestRouter_DoesNotRetryRefusal(t *testing.T) {
 func TestRouter_CallDuringShutdown(t *testing.T) {
 	lifetime, end := context.WithCancel(t.Context())
 	p := &fakeCluster{changed: make(chan struct{})}
-	r := Router{Self: "c", view: p, Life: lifetime}
-	err := r.Through(t.Context(), "do it", func(context.Context, string) error {
+	r := router{self: "c", view: p, life: lifetime}
+	err := r.write(t.Context(), "do it", func(context.Context, string) error {
 		end()
 		return &port.NotLeaderError{Cause: errors.New("no leader")}
 	})
@@ -140,8 +140,8 @@ func TestRouter_CallDuringShutdown(t *testing.T) {
 func TestTimeout_OnlyWritesWarnOfUnknownOutcome(t *testing.T) {
 	for _, why := range []string{"", "there is no leader: b does not answer"} {
 		p := &fakeCluster{changed: make(chan struct{}), noLeader: why}
-		r := Router{Self: "c", view: p, Life: t.Context()}
-		for writes, send := range map[bool]func(context.Context, string, func(context.Context, string) error) error{true: r.Through, false: r.Read} {
+		r := router{self: "c", view: p, life: t.Context()}
+		for writes, send := range map[bool]func(context.Context, string, func(context.Context, string) error) error{true: r.write, false: r.read} {
 			ctx, cancel := context.WithDeadline(t.Context(), time.Now()) // already expired
 			err := send(ctx, "do it", func(context.Context, string) error { return &port.NotLeaderError{Cause: errors.New("no leader")} })
 			cancel()
@@ -155,10 +155,10 @@ func TestTimeout_OnlyWritesWarnOfUnknownOutcome(t *testing.T) {
 // This member is the leader and its disk hangs. The write may still be applied later.
 func TestTimeout_LocalWriteWarnsOfUnknownOutcome(t *testing.T) {
 	p := &fakeCluster{leader: "c", changed: make(chan struct{})}
-	r := Router{Self: "c", view: p, Life: t.Context()}
+	r := router{self: "c", view: p, life: t.Context()}
 	ctx, cancel := context.WithDeadline(t.Context(), time.Now())
 	defer cancel()
-	err := r.Through(ctx, "do it", func(ctx context.Context, _ string) error {
+	err := r.write(ctx, "do it", func(ctx context.Context, _ string) error {
 		<-ctx.Done()
 		return fmt.Errorf("append to the log: %w", ctx.Err())
 	})
@@ -186,8 +186,8 @@ func TestRouter_RetriesElectedMember(t *testing.T) {
 func TestLeaderHint_UsedOnlyIfLeaderUnknown(t *testing.T) {
 	for leader, want := range map[string]string{"": "b", "a": "a"} {
 		p := &fakeCluster{leader: leader, changed: make(chan struct{})}
-		r := Router{Self: "c", view: p, Hint: "b", Life: t.Context()}
-		err := r.Through(t.Context(), "do it", func(_ context.Context, tried string) error {
+		r := router{self: "c", view: p, firstHint: "b", life: t.Context()}
+		err := r.write(t.Context(), "do it", func(_ context.Context, tried string) error {
 			if tried != want {
 				t.Errorf("leader %q: tried %s", leader, tried)
 			}

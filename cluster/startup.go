@@ -49,7 +49,7 @@ func (c Config) prepare(ctx context.Context) (b startup, err error) {
 	case fresh:
 		return b, errors.New("open the cluster member: the data directory is empty, and neither creating nor joining a cluster was requested")
 	}
-	if err := Recover(c.Dir, c.Store, c.Self, c.Log); err != nil {
+	if err := recoverQuorum(c.Dir, c.Store, c.Self, c.Log); err != nil {
 		return b, err
 	}
 	if b.removed, err = datadir.WasRemoved(c.Dir); err != nil {
@@ -113,7 +113,7 @@ func (n *Node) finishStartup(ctx context.Context, b startup) error {
 // joinCluster asks the members to add this one. It returns once the member has the cluster record and, unless
 // it is an observer, a vote. If the join is refused and earlier data was set aside, the join is abandoned.
 func (n *Node) joinCluster(ctx context.Context, peers []pki.JoinPeer) error {
-	ctx, cancel := context.WithTimeout(ctx, JoinLimit)
+	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
 	err := n.askToBeAdded(ctx, peers)
 	if err == nil && !n.Self.Observer {

@@ -19,8 +19,8 @@
 // file holds the chunks, and in the bucket partial the keys total and tail.
 //
 // Subpackages own the contents: fsm the records and commands, blob the packages, and raftlog the
-// log. Package replay applies commands to a copy. This package keeps the files consistent with each
-// other across crashes.
+// log. Package replay applies commands to a copy, and export defines the files that leave the cluster. This
+// package keeps the files consistent with each other across crashes.
 //
 // # Design
 //

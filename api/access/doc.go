@@ -3,5 +3,5 @@
 //
 // A Control logs callers in and commits commands in their name. Users' changes go into the audit trail, and a
 // migration's writes are refused once its attempt is over. Login state can be rebuilt, so it is kept only in
-// memory.
+// memory. passhash.go hashes the passwords.
 package access

@@ -5,4 +5,6 @@
 // table maps problems to statuses. Every response has a content type, and those of status 400 and
 // above use Digital Rebar's error format. A request with input that its endpoint does not declare
 // is refused before the handler runs.
+//
+// The files listing*.go filter, sort and page lists. patch.go and jsonpatch*.go apply JSON patches and merge patches.
 package rest

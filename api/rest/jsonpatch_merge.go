@@ -1,7 +1,7 @@
 package rest
 
-// MergePatch applies a merge patch (RFC 7396) to doc, and returns the result. It may change doc.
-func MergePatch(doc, patch any) any {
+// mergePatch applies a merge patch (RFC 7396) to doc, and returns the result. It may change doc.
+func mergePatch(doc, patch any) any {
 	changes, isObject := patch.(map[string]any)
 	if !isObject {
 		return patch
@@ -14,7 +14,7 @@ func MergePatch(doc, patch any) any {
 		if change == nil {
 			delete(object, key)
 		} else {
-			object[key] = MergePatch(object[key], change)
+			object[key] = mergePatch(object[key], change)
 		}
 	}
 	return object

@@ -12,14 +12,14 @@ import (
 // encoding/json decodes them with UseNumber. It stands in for github.com/evanphx/json-patch,
 // which departs from both RFCs on null and on pointers.
 
-// ErrPatchTestFailed is returned by a "test" operation if the value differs or does not exist.
-var ErrPatchTestFailed = errors.New("test failed")
+// errPatchTestFailed is returned by a "test" operation if the value differs or does not exist.
+var errPatchTestFailed = errors.New("test failed")
 
-// PatchOperation is one element of a JSON patch. Members that its op does not use are ignored.
-type PatchOperation map[string]any
+// patchOperation is one element of a JSON patch. Members that its op does not use are ignored.
+type patchOperation map[string]any
 
 // Apply returns the result of the operation. It may change doc, also when it fails.
-func (o PatchOperation) Apply(doc any) (any, error) {
+func (o patchOperation) Apply(doc any) (any, error) {
 	op, _ := o["op"].(string)
 	path, err := o.pointer("path")
 	if err != nil {
@@ -31,23 +31,23 @@ func (o PatchOperation) Apply(doc any) (any, error) {
 	}
 	switch op {
 	case "add":
-		return path.add(doc, clone(value))
+		return path.add(doc, cloneJSON(value))
 	case "replace":
-		return path.replace(doc, clone(value))
+		return path.replace(doc, cloneJSON(value))
 	case "remove":
 		return path.remove(doc)
 	case "move", "copy":
 		return o.transfer(doc, path, op == "move")
 	case "test":
-		if found, err := path.get(doc); err != nil || !equal(found, value) {
-			return nil, ErrPatchTestFailed
+		if found, err := path.get(doc); err != nil || !equalJSON(found, value) {
+			return nil, errPatchTestFailed
 		}
 		return doc, nil
 	}
 	return nil, fmt.Errorf("op %.64q: expected add, remove, replace, move, copy or test", op)
 }
 
-func (o PatchOperation) pointer(member string) (pointer, error) {
+func (o patchOperation) pointer(member string) (pointer, error) {
 	text, isString := o[member].(string)
 	if !isString {
 		return nil, fmt.Errorf("%s is missing: expected a string such as \"/Description\"", member)
@@ -60,7 +60,7 @@ func (o PatchOperation) pointer(member string) (pointer, error) {
 }
 
 // transfer copies or moves the value that the operation's "from" field points to.
-func (o PatchOperation) transfer(doc any, to pointer, move bool) (any, error) {
+func (o patchOperation) transfer(doc any, to pointer, move bool) (any, error) {
 	from, err := o.pointer("from")
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (o PatchOperation) transfer(doc any, to pointer, move bool) (any, error) {
 	case err != nil:
 		return nil, err
 	case !move:
-		return to.add(doc, clone(value))
+		return to.add(doc, cloneJSON(value))
 	case slices.Equal(from, to):
 		return doc, nil
 	case len(from) < len(to) && slices.Equal(from, to[:len(from)]):
@@ -82,34 +82,34 @@ func (o PatchOperation) transfer(doc any, to pointer, move bool) (any, error) {
 	return to.add(doc, value)
 }
 
-func clone(value any) any {
+func cloneJSON(value any) any {
 	switch value := value.(type) {
 	case map[string]any:
 		object := make(map[string]any, len(value))
 		for key, member := range value {
-			object[key] = clone(member)
+			object[key] = cloneJSON(member)
 		}
 		return object
 	case []any:
 		array := make([]any, len(value))
 		for i, element := range value {
-			array[i] = clone(element)
+			array[i] = cloneJSON(element)
 		}
 		return array
 	}
 	return value
 }
 
-// equal compares two values. It compares numbers as float64, because many clients parse them that way before
+// equalJSON compares two values. It compares numbers as float64, because many clients parse them that way before
 // sending them back.
-func equal(a, b any) bool {
+func equalJSON(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:
 		b, same := b.(map[string]any)
-		return same && maps.EqualFunc(a, b, equal)
+		return same && maps.EqualFunc(a, b, equalJSON)
 	case []any:
 		b, same := b.([]any)
-		return same && slices.EqualFunc(a, b, equal)
+		return same && slices.EqualFunc(a, b, equalJSON)
 	case json.Number:
 		b, same := b.(json.Number)
 		x, errA := a.Float64()

@@ -33,7 +33,7 @@ func (p pointer) get(doc any) (any, error) {
 		case map[string]any:
 			doc, found = parent[token]
 		case []any:
-			i, err := index(token, len(parent))
+			i, err := arrayIndex(token, len(parent))
 			if err != nil {
 				return nil, err
 			}
@@ -46,8 +46,8 @@ func (p pointer) get(doc any) (any, error) {
 	return doc, nil
 }
 
-// index parses an array index, which must be below limit.
-func index(token string, limit int) (int, error) {
+// arrayIndex parses an array index, which must be below limit.
+func arrayIndex(token string, limit int) (int, error) {
 	i, err := strconv.Atoi(token)
 	if err != nil || i < 0 || i >= limit || strconv.Itoa(i) != token {
 		return 0, fmt.Errorf("the array has no index %.64q", token)
@@ -91,7 +91,7 @@ func (p pointer) add(doc, value any) (any, error) {
 	case []any:
 		i := len(parent)
 		if last != "-" {
-			if i, err = index(last, len(parent)+1); err != nil {
+			if i, err = arrayIndex(last, len(parent)+1); err != nil {
 				return nil, err
 			}
 		}

@@ -8,10 +8,10 @@ import (
 )
 
 // The code in listing*.go filters, sorts and pages the API's lists, and omits fields on request, using Digital
-// Rebar's query syntax. A Kind derives the available fields from the type of the objects.
+// Rebar's query syntax. A ListKind derives the available fields from the type of the objects.
 
-// pieceSize caps the bytes of a list held in memory, plus one object.
-const pieceSize = 1 << 20
+// listPieceSize caps the bytes of a list held in memory, plus one object.
+const listPieceSize = 1 << 20
 
 // ListItem is an encoded object of a list.
 type ListItem struct {
@@ -27,8 +27,8 @@ type ListSource interface {
 	Item(key string) (item ListItem, ok bool, err error)
 }
 
-// NamedSource is a ListSource whose keys are its objects' names, and which can list them without reading the objects.
-type NamedSource interface {
+// namedSource is a ListSource whose keys are its objects' names, and which can list them without reading the objects.
+type namedSource interface {
 	ListSource
 	Names() ([]string, error)
 }
@@ -44,8 +44,8 @@ func SetCountOfAll(h http.Header, answered, all int) {
 	h.Set("X-DRP-LIST-TOTAL-COUNT", strconv.Itoa(all))
 }
 
-// found is a matching object's sort value and name.
-type found struct {
+// foundItem is a matching object's sort value and name.
+type foundItem struct {
 	by  any
 	key string
 }
@@ -58,7 +58,7 @@ func (q ListQuery) Answer(h http.Header, s ListSource) (int, any, error) {
 		return 0, nil, err
 	}
 	if q.sort != "" {
-		slices.SortStableFunc(chosen, func(a, b found) int { return order(a.by, b.by) })
+		slices.SortStableFunc(chosen, func(a, b foundItem) int { return order(a.by, b.by) })
 	}
 	if q.reverse {
 		slices.Reverse(chosen)
@@ -66,7 +66,7 @@ func (q ListQuery) Answer(h http.Header, s ListSource) (int, any, error) {
 	chosen = chosen[min(q.Offset, len(chosen)):]
 	chosen = chosen[:min(q.Limit, len(chosen))]
 	SetCountOfAll(h, len(chosen), all)
-	l := &answer{query: q, source: s, left: chosen}
+	l := &listAnswer{query: q, source: s, left: chosen}
 	first, err := l.next()
 	if err != nil || l.over {
 		return http.StatusOK, TaggedJSON(first), err
@@ -74,8 +74,8 @@ func (q ListQuery) Answer(h http.Header, s ListSource) (int, any, error) {
 	return http.StatusOK, Long{First: first, Next: l.next}, nil
 }
 
-func (q ListQuery) choose(s ListSource) (chosen []found, all int, err error) {
-	if n, is := s.(NamedSource); is && q.byName() {
+func (q ListQuery) choose(s ListSource) (chosen []foundItem, all int, err error) {
+	if n, is := s.(namedSource); is && q.byName() {
 		names, err := n.Names()
 		for _, name := range names {
 			raw, _ := json.Marshal(name) // a string always encodes
@@ -101,14 +101,14 @@ func (q ListQuery) choose(s ListSource) (chosen []found, all int, err error) {
 
 // byName reports whether q needs only the objects' names.
 func (q ListQuery) byName() bool {
-	return (q.sort == "" || q.sort == q.kind.Key) && !slices.ContainsFunc(q.filters, func(f filter) bool { return f.name != q.kind.Key })
+	return (q.sort == "" || q.sort == q.kind.Key) && !slices.ContainsFunc(q.filters, func(f listFilter) bool { return f.name != q.kind.Key })
 }
 
-func (q ListQuery) add(chosen *[]found, key string, o object) {
+func (q ListQuery) add(chosen *[]foundItem, key string, o object) {
 	if !q.fits(o) {
 		return
 	}
-	one := found{key: key}
+	one := foundItem{key: key}
 	if q.sort != "" {
 		one.by = q.kind.value(o, q.sort)
 	}
@@ -123,11 +123,11 @@ func (q ListQuery) read(item ListItem) (o object, err error) {
 	return o, err
 }
 
-// answer is a list response being sent.
-type answer struct {
+// listAnswer is a list response being sent.
+type listAnswer struct {
 	query  ListQuery
 	source ListSource
-	left   []found
+	left   []foundItem
 	begun  bool
 	active bool
 	over   bool
@@ -135,14 +135,14 @@ type answer struct {
 
 // next returns the next piece of the list, or none at the end. It omits objects that have changed and no
 // longer match.
-func (l *answer) next() (piece []byte, err error) {
+func (l *listAnswer) next() (piece []byte, err error) {
 	if l.over {
 		return nil, nil
 	}
 	if !l.begun {
 		l.begun, piece = true, append(piece, '[')
 	}
-	for len(l.left) > 0 && len(piece) < pieceSize {
+	for len(l.left) > 0 && len(piece) < listPieceSize {
 		item, there, err := l.source.Item(l.left[0].key)
 		l.left = l.left[1:]
 		if err != nil {

@@ -14,8 +14,8 @@ import (
 // patternLimit bounds a regular expression, in bytes.
 const patternLimit = 1024
 
-// filter is a condition on a field.
-type filter struct {
+// listFilter is a condition on a field.
+type listFilter struct {
 	name string
 	fits func(value any) bool // value is nil if the object lacks the field
 }
@@ -36,16 +36,16 @@ func allHaveOperators(values []string) bool {
 }
 
 // filterBy parses one filter. A value without an operator tests for equality.
-func (k ListKind) filterBy(name, input string) (filter, error) {
-	refuse := func(why string) (filter, error) {
-		return filter{}, model.Problemf(model.Malformed, "%s=%q: %s", name, input, why)
+func (k ListKind) filterBy(name, input string) (listFilter, error) {
+	refuse := func(why string) (listFilter, error) {
+		return listFilter{}, model.Problemf(model.Malformed, "%s=%q: %s", name, input, why)
 	}
 	op, arguments, is := parseOperation(input)
 	if !is {
 		op, arguments = "Eq", input
 	}
 	if op == "Re" {
-		if t := k.fields[name]; t != "" && t != text {
+		if t := k.fields[name]; t != "" && t != textField {
 			return refuse("Re applies only to text fields")
 		}
 		if len(arguments) > patternLimit {
@@ -55,7 +55,7 @@ func (k ListKind) filterBy(name, input string) (filter, error) {
 		if err != nil {
 			return refuse(err.Error())
 		}
-		return filter{name, func(v any) bool { s, is := v.(string); return is && pattern.MatchString(s) }}, nil
+		return listFilter{name, func(v any) bool { s, is := v.(string); return is && pattern.MatchString(s) }}, nil
 	}
 	values := []string{arguments}
 	if slices.Contains([]string{"In", "Nin", "Between", "Except"}, op) {
@@ -73,17 +73,17 @@ func (k ListKind) filterBy(name, input string) (filter, error) {
 	if fits == nil {
 		return refuse("expected a value, or one of Eq, Ne, Lt, Lte, Gt, Gte, Re, In, Nin, Between and Except, as in Eq(value)")
 	}
-	return filter{name, fits}, nil
+	return listFilter{name, fits}, nil
 }
 
 // invalidReason returns why a value is invalid for a field, or "".
 func (k ListKind) invalidReason(name, value string) string {
 	switch k.fields[name] {
-	case boolean:
+	case booleanField:
 		if _, err := strconv.ParseBool(value); err != nil {
 			return "expected true or false"
 		}
-	case number:
+	case numberField:
 		if _, err := strconv.ParseFloat(value, 64); err != nil {
 			return "expected a number"
 		}

@@ -18,9 +18,9 @@ type ListKind struct {
 type fieldType string
 
 const (
-	text    fieldType = "string"
-	boolean fieldType = "boolean"
-	number  fieldType = "integer"
+	textField    fieldType = "string"
+	booleanField fieldType = "boolean"
+	numberField  fieldType = "integer"
 )
 
 // ListKindOf returns the ListKind for objects of type T, with T's scalar fields.
@@ -43,11 +43,11 @@ func (k *ListKind) add(t reflect.Type) {
 		case !f.IsExported():
 			continue
 		case kind == reflect.String:
-			k.fields[name] = text
+			k.fields[name] = textField
 		case kind == reflect.Bool:
-			k.fields[name] = boolean
+			k.fields[name] = booleanField
 		case kind >= reflect.Int && kind <= reflect.Uint64:
-			k.fields[name] = number
+			k.fields[name] = numberField
 		default:
 			k.params = k.params || name == "Params"
 			continue
@@ -68,7 +68,7 @@ type Index struct {
 func (k ListKind) Indexes() map[string]Index {
 	all := map[string]Index{}
 	for name, t := range k.fields {
-		all[name] = Index{Type: string(t), Unique: name == k.Key, Regex: t == text}
+		all[name] = Index{Type: string(t), Unique: name == k.Key, Regex: t == textField}
 	}
 	return all
 }

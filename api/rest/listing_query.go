@@ -17,7 +17,7 @@ type ListQuery struct {
 	Page   bool // the query has a limit, but no offset, filter, sorting or omitted fields
 
 	kind    ListKind
-	filters []filter
+	filters []listFilter
 	sort    string // the field to sort by; "" keeps the source's order
 	reverse bool
 	slim    slimming
@@ -44,7 +44,7 @@ func (k ListKind) Ask(r *http.Request) (q ListQuery, err error) {
 	if q.slim, err = slimmed(r); err != nil {
 		return q, err
 	}
-	for name, values := range AskedFields(r) {
+	for name, values := range askedFields(r) {
 		for _, input := range values {
 			f, err := k.filterBy(name, input)
 			if err != nil {
@@ -92,5 +92,5 @@ func (q ListQuery) Plain() bool {
 }
 
 func (q ListQuery) fits(o object) bool {
-	return !slices.ContainsFunc(q.filters, func(f filter) bool { return !f.fits(q.kind.value(o, f.name)) })
+	return !slices.ContainsFunc(q.filters, func(f listFilter) bool { return !f.fits(q.kind.value(o, f.name)) })
 }

@@ -71,19 +71,19 @@ func (patch Patch) merge(doc any) (any, error) {
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "read the patch: expected an object, or a list of operations: %v", err)
 	}
-	return MergePatch(doc, changes), nil
+	return mergePatch(doc, changes), nil
 }
 
 // operate applies the operations in order. None may make doc larger than limit bytes.
 func (patch Patch) operate(doc any, limit int) (any, error) {
-	var all []PatchOperation
+	var all []patchOperation
 	err := strictjson.Decode(patch, &all)
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "read the patch: %v", err)
 	}
 	for i, one := range all {
 		switch doc, err = one.Apply(doc); {
-		case errors.Is(err, ErrPatchTestFailed):
+		case errors.Is(err, errPatchTestFailed):
 			var shown bytes.Buffer
 			err := json.Indent(&shown, patch, "", "  ")
 			return nil, errors.Join(err, &model.Problem{Kind: model.Conflict, Messages: []string{

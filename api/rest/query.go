@@ -50,8 +50,8 @@ func (f *Fields) take(name string, values []string) bool {
 	return f != nil && name != "" && (slices.Contains(f.Names, name) || f.Other(values))
 }
 
-// AskedFields returns the query's field filters.
-func AskedFields(r *http.Request) url.Values {
+// askedFields returns the query's field filters.
+func askedFields(r *http.Request) url.Values {
 	v, fields := requestOf(r), url.Values{}
 	for name, given := range v.query {
 		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r, name) {

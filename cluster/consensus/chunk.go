@@ -26,9 +26,9 @@ import (
 //
 //	mark 1 | digest 32 | number 4 | base's digest 32 | payload's length 4 | payload's CRC-32C 4 | delta
 const (
-	mark       = 0x02 // a whole chunk begins with 0x01, and a command with '{'
-	chunkStart = 1 + 32 + 4
-	headerSize = chunkStart + 32 + 4 + 4
+	packedMark       = 0x02 // a whole chunk begins with 0x01, and a command with '{'
+	chunkStart       = 1 + 32 + 4
+	packedHeaderSize = chunkStart + 32 + 4 + 4
 )
 
 const (
@@ -40,15 +40,15 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ChunkStore gives access to a member's records and packages.
-type ChunkStore interface {
+// chunkStore gives access to a member's records and packages.
+type chunkStore interface {
 	View(func(*fsm.View) error) error
 	Archive(digest string) (*blob.Archive, error)
 }
 
 // ChunkCodec packs and unpacks the chunks of one member. It is safe for concurrent use.
 type ChunkCodec struct {
-	store ChunkStore
+	store chunkStore
 
 	mu      sync.Mutex // guards current and its fields, except index
 	current *staging
@@ -70,12 +70,12 @@ type staging struct {
 
 // baseIndex is the index of a base. It is nil if there is no base.
 type baseIndex struct {
-	*DeltaIndex
+	*deltaIndex
 	digest [32]byte
 }
 
-// NewChunkCodec returns a ChunkCodec.
-func NewChunkCodec(s ChunkStore) *ChunkCodec { return &ChunkCodec{store: s} }
+// newChunkCodec returns a ChunkCodec.
+func newChunkCodec(s chunkStore) *ChunkCodec { return &ChunkCodec{store: s} }
 
 // with calls do with a package's state, discarding the state of any other package.
 func (c *ChunkCodec) with(digest [32]byte, do func(*staging)) {
@@ -118,12 +118,12 @@ func (c *ChunkCodec) indexBase() (x *baseIndex, err error) {
 	if _, err := hex.Decode(x.digest[:], []byte(digest)); err != nil {
 		return nil, err
 	}
-	x.DeltaIndex, err = NewDeltaIndex(base, size)
+	x.deltaIndex, err = newDeltaIndex(base, size)
 	return x, err
 }
 
-func header(chunk fsm.Chunk, base [32]byte) []byte {
-	b := append(append(make([]byte, 0, headerSize+16), mark), chunk.Digest[:]...)
+func packedHeader(chunk fsm.Chunk, base [32]byte) []byte {
+	b := append(append(make([]byte, 0, packedHeaderSize+16), packedMark), chunk.Digest[:]...)
 	b = append(binary.BigEndian.AppendUint32(b, chunk.Number), base[:]...)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(chunk.Payload)))
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(chunk.Payload, castagnoli))
@@ -137,20 +137,20 @@ func (c *ChunkCodec) Pack(chunk fsm.Chunk) ([]byte, error) {
 	if err != nil || base == nil {
 		return nil, err
 	}
-	packed, err := base.Append(header(chunk, base.digest), chunk.Payload)
+	packed, err := base.Append(packedHeader(chunk, base.digest), chunk.Payload)
 	if len(packed) >= len(chunk.Payload) {
 		return nil, nil
 	}
 	return packed, err
 }
 
-// IsPacked reports whether data is a packed chunk.
-func IsPacked(data []byte) bool { return len(data) > 0 && data[0] == mark }
+// isPacked reports whether data is a packed chunk.
+func isPacked(data []byte) bool { return len(data) > 0 && data[0] == packedMark }
 
 // Unpack returns the log entry of a packed chunk.
 func (c *ChunkCodec) Unpack(packed []byte) ([]byte, error) {
-	if len(packed) < headerSize || binary.BigEndian.Uint32(packed[chunkStart+32:]) > fsm.ChunkSize {
-		return nil, fmt.Errorf("unpack a chunk: %w", ErrMalformedDelta)
+	if len(packed) < packedHeaderSize || binary.BigEndian.Uint32(packed[chunkStart+32:]) > fsm.ChunkSize {
+		return nil, fmt.Errorf("unpack a chunk: %w", errMalformedDelta)
 	}
 	chunk := fsm.Chunk{Digest: [32]byte(packed[1:]), Number: binary.BigEndian.Uint32(packed[33:])}
 	digest, length, sum := hex.EncodeToString(packed[chunkStart:chunkStart+32]), binary.BigEndian.Uint32(packed[chunkStart+32:]), binary.BigEndian.Uint32(packed[chunkStart+36:])
@@ -160,7 +160,7 @@ func (c *ChunkCodec) Unpack(packed []byte) ([]byte, error) {
 	}
 	entry := make([]byte, chunkStart+length)
 	payload := entry[copy(entry, fsm.EncodeChunk(chunk)):]
-	if err := ApplyDelta(payload, packed[headerSize:], base); err != nil {
+	if err := applyDelta(payload, packed[packedHeaderSize:], base); err != nil {
 		return nil, fmt.Errorf("unpack a chunk: %w", err)
 	}
 	if crc32.Checksum(payload, castagnoli) != sum {
@@ -199,12 +199,12 @@ func (c *ChunkCodec) For(member string, entry []byte) []byte {
 	case err != nil || s == nil || s.digest != chunk.Digest || s.refused[member]:
 		return nil
 	case member == s.proposer:
-		return AppendCopy(header(chunk, chunk.Digest), int64(chunk.Number)*fsm.ChunkSize, len(chunk.Payload))
+		return appendCopy(packedHeader(chunk, chunk.Digest), int64(chunk.Number)*fsm.ChunkSize, len(chunk.Payload))
 	default:
 		// Check that the packed chunk matches this entry: an abandoned upload may have proposed the same chunk
 		// number with different bytes.
 		packed := s.packed[chunk.Number]
-		if packed == nil || !bytes.HasPrefix(packed, header(chunk, [32]byte(packed[chunkStart:]))) {
+		if packed == nil || !bytes.HasPrefix(packed, packedHeader(chunk, [32]byte(packed[chunkStart:]))) {
 			return nil
 		}
 		s.expiry.Reset(keptFor) // observers get the package one after another

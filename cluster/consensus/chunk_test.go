@@ -30,7 +30,7 @@ func newCodec(t *testing.T) (*ChunkCodec, fsm.Chunk) {
 	if err := errors.Join(errWrite, errFinish, errDigest, spool.Keep()); err != nil {
 		t.Fatal(err)
 	}
-	return NewChunkCodec(s), chunk
+	return newChunkCodec(s), chunk
 }
 
 func TestUnpack_RestoresEntryOrRejectsChunk(t *testing.T) {

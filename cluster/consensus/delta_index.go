@@ -9,20 +9,20 @@ import (
 )
 
 const (
-	// block is the distance between the indexed positions of the base. The index takes 16 to 32 bytes
+	// deltaBlock is the distance between the indexed positions of the base. The index takes 16 to 32 bytes
 	// per block.
-	block = 8 << 10
-	// anchor is the number of bytes hashed at each indexed position.
-	anchor = 16
-	// skip is the number of bytes skipped after a block without a match, so that new data is encoded quickly.
+	deltaBlock = 8 << 10
+	// deltaAnchor is the number of bytes hashed at each indexed position.
+	deltaAnchor = 16
+	// deltaSkip is the number of bytes skipped after a block without a match, so that new data is encoded quickly.
 	// A later match extends backwards over them.
-	skip = 3 * block
-	// shortest is the minimum length of a match.
-	shortest = 64
+	deltaSkip = 3 * deltaBlock
+	// shortestCopy is the minimum length of a match.
+	shortestCopy = 64
 )
 
-// DeltaIndex finds the ranges that a piece shares with a base. It is safe for concurrent use.
-type DeltaIndex struct {
+// deltaIndex finds the ranges that a piece shares with a base. It is safe for concurrent use.
+type deltaIndex struct {
 	base io.ReaderAt
 	size int64
 	// slots is a hash table in which a collision drops the later block. A slot holds the upper half
@@ -30,54 +30,54 @@ type DeltaIndex struct {
 	slots []uint64
 }
 
-// NewDeltaIndex indexes a base in one pass.
-func NewDeltaIndex(base io.ReaderAt, size int64) (*DeltaIndex, error) {
-	x := &DeltaIndex{base: base, size: size, slots: make([]uint64, 2<<bits.Len64(uint64(size/block)))}
-	buffer := make([]byte, 64*block)
+// newDeltaIndex indexes a base in one pass.
+func newDeltaIndex(base io.ReaderAt, size int64) (*deltaIndex, error) {
+	x := &deltaIndex{base: base, size: size, slots: make([]uint64, 2<<bits.Len64(uint64(size/deltaBlock)))}
+	buffer := make([]byte, 64*deltaBlock)
 	for offset := int64(0); offset < size; offset += int64(len(buffer)) {
 		part := buffer[:min(int64(len(buffer)), size-offset)]
 		if n, err := base.ReadAt(part, offset); n < len(part) {
 			return nil, fmt.Errorf("build an index of the base of a delta: %w", err)
 		}
-		for at := 0; at+anchor <= len(part); at += block {
+		for at := 0; at+deltaAnchor <= len(part); at += deltaBlock {
 			if slot, tag := x.slot(part[at:]); *slot == 0 {
-				*slot = tag<<32 | uint64((offset+int64(at))/block+1)
+				*slot = tag<<32 | uint64((offset+int64(at))/deltaBlock+1)
 			}
 		}
 	}
 	return x, nil
 }
 
-func (x *DeltaIndex) slot(b []byte) (slot *uint64, tag uint64) {
+func (x *deltaIndex) slot(b []byte) (slot *uint64, tag uint64) {
 	hi, lo := bits.Mul64(binary.LittleEndian.Uint64(b)^0x9e3779b97f4a7c15, binary.LittleEndian.Uint64(b[8:])^0xc2b2ae3d27d4eb4f)
 	hash := hi ^ lo
 	return &x.slots[hash&uint64(len(x.slots)-1)], hash >> 32
 }
 
 // Append appends the delta of a piece. It returns nil if the piece shares nothing with the base.
-func (x *DeltaIndex) Append(delta, piece []byte) ([]byte, error) {
+func (x *deltaIndex) Append(delta, piece []byte) ([]byte, error) {
 	var scratch []byte
 	done, misses := 0, 0 // piece[:done] is encoded
-	for at := 0; at+anchor <= len(piece); at++ {
+	for at := 0; at+deltaAnchor <= len(piece); at++ {
 		if slot, tag := x.slot(piece[at:]); *slot != 0 && *slot>>32 == tag {
 			if scratch == nil {
-				scratch = make([]byte, 4*block)
+				scratch = make([]byte, 4*deltaBlock)
 			}
-			offset := int64(uint32(*slot)-1) * block
+			offset := int64(uint32(*slot)-1) * deltaBlock
 			before, after, err := x.extend(piece[done:at], piece[at:], offset, scratch)
 			if err != nil {
 				return nil, err
 			}
-			if before+after >= shortest {
-				delta = AppendCopy(appendLiteral(delta, piece[done:at-before]), offset-int64(before), before+after)
+			if before+after >= shortestCopy {
+				delta = appendCopy(appendLiteral(delta, piece[done:at-before]), offset-int64(before), before+after)
 				done, misses = at+after, 0
 				at = max(at, done-1)
 				continue
 			}
 			at += after // skip the short match, or a run of one repeated byte would be compared at every position
 		}
-		if misses++; misses == block {
-			at, misses = at+skip, 0
+		if misses++; misses == deltaBlock {
+			at, misses = at+deltaSkip, 0
 		}
 	}
 	if done == 0 {
@@ -88,7 +88,7 @@ func (x *DeltaIndex) Append(delta, piece []byte) ([]byte, error) {
 
 // extend returns how many bytes at the end of left match the base before offset, and how many at the start of
 // right match it from offset on.
-func (x *DeltaIndex) extend(left, right []byte, offset int64, scratch []byte) (before, after int, err error) {
+func (x *deltaIndex) extend(left, right []byte, offset int64, scratch []byte) (before, after int, err error) {
 	for equal := true; equal && after < len(right) && offset+int64(after) < x.size; {
 		theirs := scratch[:min(int64(len(scratch)), int64(len(right)-after), x.size-offset-int64(after))]
 		if n, err := x.base.ReadAt(theirs, offset+int64(after)); n < len(theirs) {

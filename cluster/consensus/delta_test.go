@@ -17,7 +17,7 @@ func random(seed byte, size int) []byte {
 // piece.
 func encoded(t *testing.T, base, piece []byte) int {
 	t.Helper()
-	x, err := NewDeltaIndex(bytes.NewReader(base), int64(len(base)))
+	x, err := newDeltaIndex(bytes.NewReader(base), int64(len(base)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func encoded(t *testing.T, base, piece []byte) int {
 		return len(piece)
 	}
 	out := make([]byte, len(piece))
-	if err := ApplyDelta(out, delta, bytes.NewReader(base)); err != nil || !bytes.Equal(out, piece) {
+	if err := applyDelta(out, delta, bytes.NewReader(base)); err != nil || !bytes.Equal(out, piece) {
 		t.Fatalf("the delta does not yield the piece: %v", err)
 	}
 	return len(delta)
@@ -54,26 +54,26 @@ func TestAppend_DeltaOmitsSharedBytes(t *testing.T) {
 }
 
 func FuzzAppend(f *testing.F) {
-	f.Add(random(1, 3*block), random(1, 2*block), uint16(77))
-	f.Add(make([]byte, 2*block), make([]byte, 5*block), uint16(0))
+	f.Add(random(1, 3*deltaBlock), random(1, 2*deltaBlock), uint16(77))
+	f.Add(make([]byte, 2*deltaBlock), make([]byte, 5*deltaBlock), uint16(0))
 	f.Add([]byte{}, []byte("x"), uint16(1))
 	f.Fuzz(func(t *testing.T, base, added []byte, cut uint16) {
 		at := min(int(cut), len(base))
 		encoded(t, base, slices.Concat(base[at:], added, base[:at]))
-		_ = ApplyDelta(make([]byte, cut), added, bytes.NewReader(base)) // arbitrary input may fail, but must not panic
+		_ = applyDelta(make([]byte, cut), added, bytes.NewReader(base)) // arbitrary input may fail, but must not panic
 	})
 }
 
 func TestApply_Malformed(t *testing.T) {
 	base := bytes.NewReader([]byte("0123456789"))
 	for name, delta := range map[string][]byte{
-		"too short":         AppendCopy(nil, 0, 3),
-		"too long":          AppendCopy(nil, 0, 5),
-		"beyond the base":   AppendCopy(nil, 8, 4),
+		"too short":         appendCopy(nil, 0, 3),
+		"too long":          appendCopy(nil, 0, 5),
+		"beyond the base":   appendCopy(nil, 8, 4),
 		"truncated literal": appendLiteral(nil, []byte("abcd"))[:3],
-		"truncated offset":  AppendCopy(nil, 0, 4)[:1],
+		"truncated offset":  appendCopy(nil, 0, 4)[:1],
 	} {
-		if err := ApplyDelta(make([]byte, 4), delta, base); err == nil {
+		if err := applyDelta(make([]byte, 4), delta, base); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}

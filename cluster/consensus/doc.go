@@ -6,7 +6,8 @@
 // has stopped leaves Raft (S11).
 //
 // To save time and messages, the package suppresses idle commit messages, aligns heartbeats, and lets a follower
-// learn a commit from the leader's reply.
+// learn a commit from the leader's reply. It sends a package's chunks as their differences from the previous package
+// (packed.go, chunk.go and delta*.go).
 //
 // # Corrections to hashicorp/raft
 //

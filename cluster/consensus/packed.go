@@ -44,7 +44,7 @@ func (r receiver) unpack(q *raft.AppendEntriesRequest) error {
 		return nil
 	}
 	for _, l := range q.Entries {
-		if l.Type != raft.LogCommand || !IsPacked(l.Data) {
+		if l.Type != raft.LogCommand || !isPacked(l.Data) {
 			continue
 		}
 		whole, err := r.Chunks.Unpack(l.Data)

@@ -71,7 +71,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 		c.Disk = c.Store.Log()
 	}
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(lifetime, c.Disk, c.Dir, c.Barred, c.Store),
-		Contact: newContact(), Chunks: NewChunkCodec(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
+		Contact: newContact(), Chunks: newChunkCodec(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
 		resized: make(chan struct{}, 1), ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
 	r.feed = newFeed(r.configuration)
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal

@@ -3,4 +3,6 @@
 //
 // Each member has one Keys. Certificates are checked and renewed by its Clock, which can follow the
 // other members' time.
+//
+// The files join*.go hold the join token, and the request by which a joiner enrols.
 package pki

@@ -110,11 +110,11 @@ func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKey
 	return err
 }
 
-// VerifyFingerprint returns an error unless an API server's chain leads to the CA with the given fingerprint.
+// verifyFingerprint returns an error unless an API server's chain leads to the CA with the given fingerprint.
 // It rejects member-port certificates, because every joiner gets one before it is a member.
-func VerifyFingerprint(chain []*x509.Certificate, wantFingerprint string) error {
+func verifyFingerprint(chain []*x509.Certificate, wantFingerprint string) error {
 	if len(chain) > 0 {
-		if id, err := MemberID(chain[0]); err == nil {
+		if id, err := memberID(chain[0]); err == nil {
 			return fmt.Errorf("this is the certificate of member %s for the member port, not an API certificate", id)
 		}
 	}

@@ -22,16 +22,16 @@ import (
 // The code in join*.go exchanges a join token for a cluster certificate.
 //
 // The token includes the fingerprint of the cluster's CA, so the joiner reveals its secret only to
-// that cluster. With the certificate, the joiner can ask the members to add it; see package
-// membership.
+// that cluster. With the certificate, the joiner can ask the members to add it; see
+// cluster/membership_enrol.go for the other side.
 
-// JoinPath is the API path for a JoinRequest.
-const JoinPath = "/api/v3/system/consensus/enroll"
+// joinPath is the API path for a JoinRequest.
+const joinPath = "/api/v3/system/consensus/enroll"
 
 const (
-	enrolTimeout = time.Minute            // covers the startup of the member at the join URL
-	pause        = 500 * time.Millisecond // between attempts
-	answerLimit  = 1 << 20                // bytes
+	enrolTimeout    = time.Minute            // covers the startup of the member at the join URL
+	enrolPause      = 500 * time.Millisecond // between attempts
+	joinAnswerLimit = 1 << 20                // bytes
 )
 
 // Enrol sends r to the API at the invitation's URL, after verifying that the server belongs to the token's
@@ -41,7 +41,7 @@ func Enrol(ctx context.Context, j Invitation, r JoinRequest, log *slog.Logger) (
 	if err != nil {
 		return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 	}
-	to, err := url.JoinPath(j.URL, JoinPath)
+	to, err := url.JoinPath(j.URL, joinPath)
 	if err != nil {
 		return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 	}
@@ -55,15 +55,15 @@ func Enrol(ctx context.Context, j Invitation, r JoinRequest, log *slog.Logger) (
 	ctx, cancel := context.WithTimeout(ctx, enrolTimeout)
 	defer cancel()
 	for {
-		answer, err := post(ctx, client, to, r)
+		answer, err := postJoin(ctx, client, to, r)
 		if err == nil {
 			return answer, check(answer, r.ID, fingerprint)
 		}
-		if !retryable(err) {
+		if !joinRetryable(err) {
 			return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 		log.Warn("waiting for the member at the join URL", "url", j.URL, "error", err)
-		if !sleep.For(ctx, pause) {
+		if !sleep.For(ctx, enrolPause) {
 			return JoinAnswer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 	}
@@ -76,7 +76,7 @@ var (
 
 // verify returns an error if the server must not be sent the token.
 func verify(chain []*x509.Certificate, fingerprint string) error {
-	err := VerifyFingerprint(chain, fingerprint)
+	err := verifyFingerprint(chain, fingerprint)
 	var invalid x509.CertificateInvalidError
 	switch {
 	case err == nil:
@@ -87,7 +87,7 @@ func verify(chain []*x509.Certificate, fingerprint string) error {
 	return errWrongCluster
 }
 
-func retryable(err error) bool {
+func joinRetryable(err error) bool {
 	return !errors.Is(err, errWrongCluster) && !errors.Is(err, errClock) && !JoinRefused(err)
 }
 
@@ -98,7 +98,7 @@ func JoinRefused(err error) bool {
 	return kind != "" && kind != model.Unavailable
 }
 
-func post(ctx context.Context, client *http.Client, to string, r JoinRequest) (answer JoinAnswer, err error) {
+func postJoin(ctx context.Context, client *http.Client, to string, r JoinRequest) (answer JoinAnswer, err error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return answer, err
@@ -113,19 +113,19 @@ func post(ctx context.Context, client *http.Client, to string, r JoinRequest) (a
 		return answer, err
 	}
 	defer got.Body.Close()
-	raw, err := io.ReadAll(io.LimitReader(got.Body, answerLimit))
+	raw, err := io.ReadAll(io.LimitReader(got.Body, joinAnswerLimit))
 	if err != nil {
 		return answer, err
 	}
 	if got.StatusCode != http.StatusOK {
-		return answer, refusal(got.StatusCode, raw)
+		return answer, joinRefusal(got.StatusCode, raw)
 	}
 	return answer, json.Unmarshal(raw, &answer)
 }
 
-// refusal converts an API error response to a Problem: Unavailable if a retry may help, and JoinRefused
+// joinRefusal converts an API error response to a Problem: Unavailable if a retry may help, and JoinRefused
 // otherwise.
-func refusal(status int, raw []byte) error {
+func joinRefusal(status int, raw []byte) error {
 	kind := model.Refused
 	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
 		kind = model.Unavailable
@@ -149,7 +149,7 @@ func check(a JoinAnswer, id, fingerprint string) error {
 	if err != nil {
 		return fmt.Errorf("join: read the certificate that was issued: %w", err)
 	}
-	if got, err := MemberID(cert); err != nil || got != id || len(a.Peers) == 0 {
+	if got, err := memberID(cert); err != nil || got != id || len(a.Peers) == 0 {
 		return errors.New("join: the response has no certificate for this member, or lists no members")
 	}
 	return nil

@@ -105,12 +105,12 @@ func TestMemberCertificate_NoHostNames(t *testing.T) {
 		if len(c.DNSNames)+len(c.IPAddresses) > 0 || c.VerifyHostname("127.0.0.1") == nil || c.VerifyHostname("localhost") == nil {
 			t.Errorf("%s: the certificate names %v %v", what, c.DNSNames, c.IPAddresses)
 		}
-		if err := VerifyFingerprint([]*x509.Certificate{c, ca}, fingerprint(ca)); err == nil {
+		if err := verifyFingerprint([]*x509.Certificate{c, ca}, fingerprint(ca)); err == nil {
 			t.Errorf("%s: VerifyFingerprint accepts a member certificate", what)
 		}
 	}
 	api := k.server.Leaf
-	if err := errors.Join(api.VerifyHostname("127.0.0.1"), api.VerifyHostname("localhost"), VerifyFingerprint([]*x509.Certificate{api, ca}, fingerprint(ca))); err != nil {
+	if err := errors.Join(api.VerifyHostname("127.0.0.1"), api.VerifyHostname("localhost"), verifyFingerprint([]*x509.Certificate{api, ca}, fingerprint(ca))); err != nil {
 		t.Errorf("the API: %v", err)
 	}
 }

@@ -65,7 +65,7 @@ func (k *Keys) identify(chain []*x509.Certificate, roots *x509.CertPool, as x509
 	if len(chain) == 0 {
 		return "", nil, errors.New("no certificate was sent")
 	}
-	if id, err = MemberID(chain[0]); err != nil {
+	if id, err = memberID(chain[0]); err != nil {
 		return "", nil, err
 	}
 	key, ca := k.keyOf(id)

@@ -52,8 +52,8 @@ const uriPrefix = "member:"
 
 func memberURI(id string) *url.URL { return &url.URL{Scheme: "theseus", Opaque: uriPrefix + id} }
 
-// MemberID returns the member ID in a certificate.
-func MemberID(c *x509.Certificate) (string, error) {
+// memberID returns the member ID in a certificate.
+func memberID(c *x509.Certificate) (string, error) {
 	for _, u := range c.URIs {
 		if id, ok := strings.CutPrefix(u.Opaque, uriPrefix); ok && u.Scheme == "theseus" && id != "" {
 			return id, nil

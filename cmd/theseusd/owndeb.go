@@ -15,10 +15,10 @@ import (
 // deb.
 
 const (
-	remedy = "install the deb of this release with `apt-get install ./theseus_VERSION-1_ARCH.deb`, which keeps the member's data; do not purge first (docs/install.md)"
+	debRemedy = "install the deb of this release with `apt-get install ./theseus_VERSION-1_ARCH.deb`, which keeps the member's data; do not purge first (docs/install.md)"
 
-	exposed  = "`apt upgrade` can replace this host's package theseus with Debian's unrelated one of that name, which removes the CLI and the units: " + remedy
-	replaced = "Debian's unrelated package theseus has replaced Theseus on this host, so the member will not start again: " + remedy
+	debExposed  = "`apt upgrade` can replace this host's package theseus with Debian's unrelated one of that name, which removes the CLI and the units: " + debRemedy
+	debReplaced = "Debian's unrelated package theseus has replaced Theseus on this host, so the member will not start again: " + debRemedy
 )
 
 // ownDebWatch rereads dpkg's package list whenever it changes.
@@ -53,24 +53,24 @@ func (w *ownDebWatch) update(path string) {
 		w.Log.Warn("cannot tell whether apt can replace Theseus", "error", err)
 		return
 	}
-	found := warnings(string(status))
+	found := debWarnings(string(status))
 	if len(found) > 0 && !slices.Equal(found, w.issues) {
 		w.Log.Warn(found[0])
 	}
 	w.issues = found
 }
 
-// warnings checks dpkg's entry for "theseus". If Debian's package has replaced ours, the entry still lists
+// debWarnings checks dpkg's entry for "theseus". If Debian's package has replaced ours, the entry still lists
 // our configuration file, marked as obsolete. After a downgrade, it lists our apt pin file in the same way.
-func warnings(status string) []string {
+func debWarnings(status string) []string {
 	_, entry, _ := strings.Cut("\n"+status, "\nPackage: theseus\n")
 	entry, _, _ = strings.Cut(entry, "\n\n")
 	has := func(line string) bool { return regexp.MustCompile("(?m)^" + line + "$").MatchString(entry) }
 	switch {
 	case has(` /etc/theseus/config.yaml \S+ obsolete`):
-		return []string{replaced}
+		return []string{debReplaced}
 	case has(` /etc/theseus/config.yaml \S+`) && has("Status: install ok installed") && has("Version: [^:\n]*") && !has(" /etc/apt/preferences.d/theseus .*"):
-		return []string{exposed}
+		return []string{debExposed}
 	}
 	return nil
 }

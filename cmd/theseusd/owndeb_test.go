@@ -37,8 +37,8 @@ func TestWatch_ReportsWhenAptCouldReplaceTheseus(t *testing.T) {
 	}
 	for _, c := range []struct{ name, entry, want string }{
 		{"no package", "", ""},
-		{"without an epoch", owndebEntry(installed, "1.3.0-1", settings), exposed},
-		{"replaced", owndebEntry(installed, "3.3.0-14", settings+" obsolete"), replaced},
+		{"without an epoch", owndebEntry(installed, "1.3.0-1", settings), debExposed},
+		{"replaced", owndebEntry(installed, "3.3.0-14", settings+" obsolete"), debReplaced},
 		{"with an epoch", owndebEntry(installed, "1:1.4.0-1", settings), ""},
 		{"downgraded", owndebEntry(installed, "1.3.0-1", settings+"\n /etc/apt/preferences.d/theseus 0123 obsolete"), ""},
 		{"held", owndebEntry("hold ok installed", "1.3.0-1", settings), ""},

@@ -188,7 +188,7 @@ func TestBackup_OmitsSecretsAndActiveWork(t *testing.T) {
 // Every bucket must be either backed up or listed here.
 func TestBackup_EveryBucketClassified(t *testing.T) {
 	left := [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketTokens, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder, bucketRuns,
-		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, ParamsBucket} // params come with their profiles
+		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketParams} // params come with their profiles
 	for _, bucket := range Buckets() {
 		out := slices.ContainsFunc(left, func(name []byte) bool { return bytes.Equal(name, bucket) })
 		if out == backedUp(bucket) {

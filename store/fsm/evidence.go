@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/model/evidence"
 )
 
-// This file stores the records of package evidence, and drops the oldest.
+// This file stores the records of model/evidence, and drops the oldest.
 
 // OpRetentionSet changes the retention. Its body is a model.Retention.
 const OpRetentionSet Op = "retention.set"

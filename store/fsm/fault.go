@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/fault"
 )
 
-// The code in fault*.go implements the faults that test builds inject into record handling. In a normal
+// This file implements the faults that test builds inject into record handling. In a normal
 // build it does nothing.
 //
 //   - badstate cannot read member records.
@@ -21,8 +21,8 @@ import (
 // extraField is the field that only a build with FAULT=oneway can read.
 const extraField = `,"fault":"oneway"}`
 
-// FaultyRead applies this build's fault to a record that is being read.
-func FaultyRead(bucket, raw []byte) ([]byte, error) {
+// faultyRead applies this build's fault to a record that is being read.
+func faultyRead(bucket, raw []byte) ([]byte, error) {
 	if fault.Is("badstate") && string(bucket) == "members" {
 		return nil, errors.New("this build was made with FAULT=badstate and cannot read members")
 	}
@@ -34,8 +34,8 @@ func FaultyRead(bucket, raw []byte) ([]byte, error) {
 	return raw, nil
 }
 
-// FaultyParam applies this build's fault to a param value that is being set.
-func FaultyParam(value any) any {
+// faultyParam applies this build's fault to a param value that is being set.
+func faultyParam(value any) any {
 	if fault.Is("badreplay") {
 		return "FAULT=badreplay"
 	}

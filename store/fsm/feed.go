@@ -87,11 +87,11 @@ func (e entry) publish(lines []Line) error {
 	return feedIn(e.tx).Add(*e.feed)
 }
 
-func feedIn(tx *bolt.Tx) Feed {
-	return Feed{Bucket: Meta(tx), Position: Meta(tx).Get(keyPosition)}
+func feedIn(tx *bolt.Tx) changeFeed {
+	return changeFeed{Bucket: Meta(tx), Position: Meta(tx).Get(keyPosition)}
 }
 
-// Changes returns the changes made after a log index. See Feed.After.
+// Changes returns the changes made after a log index. See changeFeed.After.
 func (v *View) Changes(after uint64, limit int) ([]FeedEntry, error) {
 	return feedIn(v.tx).After(after, limit)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // This file holds what Apply does differently at each protocol level. A command's level is in its
-// row (op.from), a field's in its tag (package fieldlevel), and a value's in gate_values.go.
+// row (op.from), a field's in its tag (package codec), and a value's in gate_values.go.
 //
 // The old release runs an upgrade and compares digests of the records. So while a cluster
 // is at an older level, Apply must write exactly the bytes of that level's release, and the

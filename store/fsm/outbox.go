@@ -13,9 +13,9 @@ import (
 
 const (
 	// ReceiversMost is the maximum number of receivers.
-	ReceiversMost = 32
-	maxPending    = 100 // undelivered messages; beyond this the oldest are abandoned
-	kept          = 200 // messages retained to detect duplicates: this many about upgrades, and as many about troubles
+	ReceiversMost    = 32
+	outboxMaxPending = 100 // undelivered messages; beyond this the oldest are abandoned
+	outboxKept       = 200 // messages retained to detect duplicates: this many about upgrades, and as many about troubles
 )
 
 // OutboxRecord is the outbox record.
@@ -96,7 +96,7 @@ func (b *OutboxRecord) deliveriesOf(types ...string) (all []model.Delivery) {
 	return all
 }
 
-// trim abandons the oldest pending messages if there are more than maxPending. It also deletes the oldest
+// trim abandons the oldest pending messages if there are more than outboxMaxPending. It also deletes the oldest
 // messages of each class, upgrades or troubles, that exceeds kept. The classes are counted separately because
 // a deleted message about an upgrade would be sent again.
 func (b *OutboxRecord) trim() {
@@ -105,7 +105,7 @@ func (b *OutboxRecord) trim() {
 		if !slices.ContainsFunc(b.Notices[i].Deliveries, func(d model.Delivery) bool { return !d.Over }) {
 			continue
 		}
-		if waiting++; waiting > maxPending {
+		if waiting++; waiting > outboxMaxPending {
 			giveUp(&b.Notices[i], "too many newer messages wait", func(model.Delivery) bool { return true })
 		}
 	}
@@ -115,7 +115,7 @@ func (b *OutboxRecord) trim() {
 	}
 	b.Notices = slices.DeleteFunc(b.Notices, func(n model.Notice) bool {
 		left[n.About.Trouble != ""]--
-		return left[n.About.Trouble != ""] >= kept
+		return left[n.About.Trouble != ""] >= outboxKept
 	})
 }
 

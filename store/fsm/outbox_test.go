@@ -55,7 +55,7 @@ func TestEnd_RetriesUntilLastAttempt(t *testing.T) {
 func TestAdd_LimitsPendingMessages(t *testing.T) {
 	b := boxFor("down", "other")
 	b.Receiver("other").Events = []string{model.NoticeWaiting}
-	for i := range 2 * kept {
+	for i := range 2 * outboxKept {
 		b.Add(notice(fmt.Sprint(i)))
 	}
 	waiting := 0
@@ -69,10 +69,10 @@ func TestAdd_LimitsPendingMessages(t *testing.T) {
 			t.Errorf("%s was abandoned without an error", n.ID)
 		}
 	}
-	if waiting != maxPending || len(b.Notices) != kept || b.Notices[kept-1].Deliveries[0].Over {
+	if waiting != outboxMaxPending || len(b.Notices) != outboxKept || b.Notices[outboxKept-1].Deliveries[0].Over {
 		t.Errorf("%d of %d messages are pending", waiting, len(b.Notices))
 	}
-	if !b.Delete("down") || b.Delete("down") || b.delivery(fmt.Sprint(2*kept-1), "down") != nil {
+	if !b.Delete("down") || b.Delete("down") || b.delivery(fmt.Sprint(2*outboxKept-1), "down") != nil {
 		t.Error("messages wait for a receiver that was deleted")
 	}
 }
@@ -81,11 +81,11 @@ func TestAdd_LimitsPendingMessages(t *testing.T) {
 func TestAdd_TroublesDoNotEvictUpgradeMessages(t *testing.T) {
 	var b OutboxRecord
 	b.Add(model.Notice{ID: "finished"})
-	for i := range 2 * kept {
+	for i := range 2 * outboxKept {
 		id := fmt.Sprint("trouble-", i)
 		b.Add(model.Notice{ID: id, About: model.NoticeData{Trouble: id}})
 	}
-	if !b.Has("finished") || b.Has("trouble-0") || !b.Has(fmt.Sprint("trouble-", 2*kept-1)) || len(b.Notices) != kept+1 {
+	if !b.Has("finished") || b.Has("trouble-0") || !b.Has(fmt.Sprint("trouble-", 2*outboxKept-1)) || len(b.Notices) != outboxKept+1 {
 		t.Errorf("it holds %d messages, starting with %s", len(b.Notices), b.Notices[0].ID)
 	}
 }

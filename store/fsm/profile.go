@@ -87,14 +87,14 @@ func dataOps() map[Op]op {
 }
 
 func createProfile(e entry, c ProfileCreate) error {
-	if ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
+	if profilesIn(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrExists
 	}
 	return e.storeProfile(c.Profile)
 }
 
 func putProfile(e entry, c ProfilePut) error {
-	if !ProfilesIn(e.tx).Has([]byte(c.Profile.Name)) {
+	if !profilesIn(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrNotFound
 	}
 	return e.storeProfile(c.Profile)
@@ -112,16 +112,16 @@ func changeProfile(e entry, c ProfileChange) error {
 }
 
 func deleteProfile(e entry, c ProfileDelete) error {
-	if !ProfilesIn(e.tx).Has([]byte(c.Name)) {
+	if !profilesIn(e.tx).Has([]byte(c.Name)) {
 		return ErrNotFound
 	}
 	e.note(bucketProfiles, []byte(c.Name), Deleted)
-	return ProfilesIn(e.tx).Delete([]byte(c.Name))
+	return profilesIn(e.tx).Delete([]byte(c.Name))
 }
 
 func setParam(e entry, c ParamSet) error {
 	return changeParam(e, c.Profile, c.Key, func(params map[string]any) error {
-		params[c.Key] = FaultyParam(c.Value)
+		params[c.Key] = faultyParam(c.Value)
 		return nil
 	})
 }
@@ -249,7 +249,7 @@ type opened struct {
 
 // openProfile loads a profile in order to change the given params.
 func openProfile(tx *bolt.Tx, name string, keys ...string) (*opened, error) {
-	split := ProfilesIn(tx).Params([]byte(name))
+	split := profilesIn(tx).Params([]byte(name))
 	if split == nil || slices.ContainsFunc(keys, func(key string) bool { return !split.Takes(key) }) {
 		p, err := must[model.Profile](tx, bucketProfiles, []byte(name))
 		p.Fill()
@@ -290,7 +290,7 @@ func (p *opened) keep(e entry) error {
 // storeProfile stores a whole profile and updates the change feed, like entry.put.
 func (e entry) storeProfile(p model.Profile) error {
 	action := Updated
-	if !ProfilesIn(e.tx).Has([]byte(p.Name)) {
+	if !profilesIn(e.tx).Has([]byte(p.Name)) {
 		action = Created
 	}
 	if err := writeProfile(e.tx, p); err != nil {
@@ -310,8 +310,8 @@ func writeProfile(tx *bolt.Tx, p model.Profile) error {
 	if err != nil {
 		return fmt.Errorf("write profile %s: %w", p.Name, err)
 	}
-	table := ProfilesIn(tx)
-	if len(raw) > WholeProfile && len(p.Params) > 0 {
+	table := profilesIn(tx)
+	if len(raw) > wholeProfile && len(p.Params) > 0 {
 		b, err := behaviourIn(tx)
 		if err != nil {
 			return err

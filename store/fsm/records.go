@@ -30,9 +30,9 @@ var (
 	bucketInvites  = []byte("invites")  // join tokens
 	bucketUsers    = []byte("users")
 	bucketTokens   = []byte("tokens")
-	bucketProfiles = ProfileBucket     // read by recordIn and eachRecord, written by entry.storeProfile
-	bucketHistory  = []byte("history") // upgrades that ended, newest first
-	bucketRuns     = []byte("runs")    // see runParts
+	bucketProfiles = []byte("profiles") // read by recordIn and eachRecord, written by entry.storeProfile
+	bucketHistory  = []byte("history")  // upgrades that ended, newest first
+	bucketRuns     = []byte("runs")     // see runParts
 	bucketJobs     = []byte("jobs")
 	bucketAudit    = []byte("audit")  // the audit trail, in chains
 	bucketChains   = []byte("chains") // the last line of each chain
@@ -59,13 +59,13 @@ func Buckets() [][]byte {
 	return [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketUsers, bucketTokens,
 		bucketProfiles, bucketHistory, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
 		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, bucketEvidence,
-		bucketWithheld, ParamsBucket}
+		bucketWithheld, bucketParams}
 }
 
 // recordIn returns a record's JSON, or nil if it does not exist.
 func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 	if bytes.Equal(bucket, bucketProfiles) {
-		return ProfilesIn(tx).Get(key)
+		return profilesIn(tx).Get(key)
 	}
 	return tx.Bucket(bucket).Get(key)
 }
@@ -73,7 +73,7 @@ func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 // eachRecord iterates over a bucket in key order.
 func eachRecord(tx *bolt.Tx, bucket []byte, do func(key, raw []byte) error) error {
 	if bytes.Equal(bucket, bucketProfiles) {
-		return ProfilesIn(tx).Each(nil, func(p ProfileEntry) (bool, error) { return true, do(p.Name, p.Record()) })
+		return profilesIn(tx).Each(nil, func(p profileEntry) (bool, error) { return true, do(p.Name, p.Record()) })
 	}
 	return tx.Bucket(bucket).ForEach(do)
 }
@@ -88,7 +88,7 @@ func get[R any](tx *bolt.Tx, bucket, key []byte) (r R, ok bool, err error) {
 }
 
 func decodeRecord(bucket, key, raw []byte, r any) error {
-	raw, err := FaultyRead(bucket, raw)
+	raw, err := faultyRead(bucket, raw)
 	switch {
 	case err != nil:
 	case !cached(bucket, key, raw):
@@ -277,7 +277,7 @@ func (v *View) Check() error {
 func readable[R any](tx *bolt.Tx, bucket []byte) error {
 	form := codec.FormOf[R]()
 	return eachRecord(tx, bucket, func(k, raw []byte) error {
-		if seen, err := FaultyRead(bucket, raw); err == nil && form.Fits(seen) {
+		if seen, err := faultyRead(bucket, raw); err == nil && form.Fits(seen) {
 			return nil
 		}
 		var r R

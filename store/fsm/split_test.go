@@ -221,7 +221,7 @@ func (c *commands) missed(before map[string]string) string {
 
 func (c *commands) splits() (n int) {
 	_ = c.db.View(func(tx *bolt.Tx) error {
-		return tx.Bucket(ParamsBucket).ForEachBucket(func([]byte) error { n++; return nil })
+		return tx.Bucket(bucketParams).ForEachBucket(func([]byte) error { n++; return nil })
 	})
 	return n
 }
@@ -244,7 +244,7 @@ func TestDigest_CoversSplitParams(t *testing.T) {
 	c := atLevel(t, Level)
 	c.must(OpProfileCreate, ProfileCreate{Profile: large("p", 100)})
 	err := c.db.Update(func(tx *bolt.Tx) error {
-		params := ProfilesIn(tx).Params([]byte("p"))
+		params := profilesIn(tx).Params([]byte("p"))
 		digests := map[string]bool{}
 		for _, value := range []string{"1", "2", "11", "1"} {
 			if err := params.Put("param/00050", value); err != nil {

@@ -128,7 +128,7 @@ func (v *View) ProfilesAfter(after string, limit, size int) (page []ProfileJSON,
 	page = []ProfileJSON{}
 	r := profileReader{form: codec.FormOf[model.Profile](), written: codec.WrittenAs[model.Profile](map[string]string{
 		"Validated": "true", "Available": "true", "Partial": "false", "Errors": "[", "Meta": "{", "Params": "{", "Profiles": "["})}
-	err = ProfilesIn(v.tx).Each([]byte(after), func(e ProfileEntry) (bool, error) {
+	err = profilesIn(v.tx).Each([]byte(after), func(e profileEntry) (bool, error) {
 		if more = len(page) < limit && size <= 0; more || len(page) == limit {
 			return false, nil
 		}
@@ -154,7 +154,7 @@ type profileReader struct {
 }
 
 func (r profileReader) read(name, raw []byte) (ProfileJSON, error) {
-	seen, err := FaultyRead(bucketProfiles, raw)
+	seen, err := faultyRead(bucketProfiles, raw)
 	if err == nil && r.form.Fits(seen) && r.written.Is(seen) {
 		return ProfileJSON{Name: string(name), JSON: bytes.Clone(seen)}, nil
 	}
@@ -185,10 +185,10 @@ func (v *View) Stored(name string) Stored { return Stored{tx: v.tx, name: []byte
 // Params returns params as JSON by key, including at least the requested ones that exist. It
 // returns ErrNotFound if there is no such profile.
 func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
-	if !ProfilesIn(s.tx).Has(s.name) {
+	if !profilesIn(s.tx).Has(s.name) {
 		return nil, ErrNotFound
 	}
-	split := ProfilesIn(s.tx).Params(s.name)
+	split := profilesIn(s.tx).Params(s.name)
 	if split == nil {
 		var whole struct{ Params map[string]json.RawMessage }
 		err := glimpse(s.tx, bucketProfiles, s.name, &whole)
@@ -204,7 +204,7 @@ func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
 }
 
 // Size returns the stored size in bytes, or 0 if there is no such profile.
-func (s Stored) Size() int { return ProfilesIn(s.tx).Size(s.name) }
+func (s Stored) Size() int { return profilesIn(s.tx).Size(s.name) }
 
 // Digest returns the digest of the stored profile, for ProfileChange.Was. For a missing profile it is the
 // digest of empty input.
@@ -213,7 +213,7 @@ func (s Stored) Digest() string { return EntryDigest(recordIn(s.tx, bucketProfil
 // ProfileSizes yields the name and stored size of each profile, starting after the given name.
 func (v *View) ProfileSizes(after string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
-		_ = ProfilesIn(v.tx).Each([]byte(after), func(p ProfileEntry) (bool, error) { // the callback never fails
+		_ = profilesIn(v.tx).Each([]byte(after), func(p profileEntry) (bool, error) { // the callback never fails
 			return yield(string(p.Name), p.Size()), nil
 		})
 	}

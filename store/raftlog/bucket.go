@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// entries is the storage of the log's entries: a bucket in raft.db, or WAL files. Only one goroutine may
+// entries is the storage of the log's entries: a bucket in raft.db, or wal files. Only one goroutine may
 // change it at a time.
 type entries interface {
 	// Home returns the generation (one directory of records) that the entries belong to, or "" if none was
@@ -22,8 +22,8 @@ type entries interface {
 	// Get returns an entry, or nil if it does not exist.
 	Get(index uint64) ([]byte, error)
 	// All calls each for every entry in order. each must not retain the data or change the log.
-	All(each func(WALEntry) error) error
-	Append(entries []WALEntry) error
+	All(each func(walEntry) error) error
+	Append(entries []walEntry) error
 	Cut(from, to uint64) error
 	// Begin empties the log and sets its generation.
 	Begin(home string) error
@@ -35,7 +35,7 @@ type bucket struct {
 	first, last atomic.Uint64
 }
 
-// errMoved is returned once the entries have moved to WAL files. The log must be reopened.
+// errMoved is returned once the entries have moved to wal files. The log must be reopened.
 var errMoved = errors.New("the log's entries have moved: restart this member")
 
 func openBucket(db *boltfile.File) (*bucket, error) {
@@ -102,13 +102,13 @@ func (b *bucket) Get(index uint64) (data []byte, err error) {
 	return data, err
 }
 
-func (b *bucket) All(each func(WALEntry) error) error {
+func (b *bucket) All(each func(walEntry) error) error {
 	return b.view(func(in *bolt.Bucket) error {
-		return in.ForEach(func(k, v []byte) error { return each(WALEntry{Index: indexOf(k), Data: v}) })
+		return in.ForEach(func(k, v []byte) error { return each(walEntry{Index: indexOf(k), Data: v}) })
 	})
 }
 
-func (b *bucket) Append(entries []WALEntry) error {
+func (b *bucket) Append(entries []walEntry) error {
 	return b.change(func(in *bolt.Bucket) error {
 		in.FillPercent = 1 // entries arrive in order
 		_, end := ends(in)

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -40,15 +39,13 @@ type stub struct {
 	form   byte
 }
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 // sumOf returns a stub's checksum, which detects a payload corrupted on disk. formCRC uses a zero-padded
 // CRC-32C, which suffices and costs a tenth of SHA-256.
 func sumOf(form byte, payload []byte) (sum [32]byte) {
 	if form == formStub {
 		return sha256.Sum256(payload)
 	}
-	binary.BigEndian.PutUint32(sum[:], crc32.Checksum(payload, castagnoli))
+	binary.BigEndian.PutUint32(sum[:], crcOf(payload))
 	return sum
 }
 

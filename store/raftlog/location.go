@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Entries stay in a bucket until every member can read WAL files, and are then moved to those files once. A
+// Entries stay in a bucket until every member can read wal files, and are then moved to those files once. A
 // single transaction in raft.db makes the switch, and a copy left by a crash is removed. The bucket is
 // replaced by a plain value, so that an earlier release started by hand fails instead of seeing an empty log.
 const (
@@ -52,12 +52,12 @@ func moved(tx *bolt.Tx) bool {
 // location tracks which storage holds the entries.
 type location struct {
 	db  *boltfile.File
-	dir string // the WAL directory
+	dir string // the wal directory
 
-	// mu is write-locked while entries move to the WAL or to the retained bucket, and read-locked by readers.
+	// mu is write-locked while entries move to the wal or to the retained bucket, and read-locked by readers.
 	mu      sync.RWMutex
 	entries entries
-	files   *WAL // nil until the move; then the same value as the field entries
+	files   *wal // nil until the move; then the same value as the field entries
 }
 
 func (l *location) open() (err error) {
@@ -73,7 +73,7 @@ func (l *location) open() (err error) {
 		l.entries, err = openBucket(l.db)
 		return err
 	}
-	if l.files, err = OpenWAL(l.dir); err == nil {
+	if l.files, err = openWAL(l.dir); err == nil {
 		l.entries = l.files
 	}
 	return err
@@ -99,7 +99,7 @@ func (l *location) close() error {
 	return l.files.Close()
 }
 
-// move migrates the entries to WAL files. The log must not change meanwhile.
+// move migrates the entries to wal files. The log must not change meanwhile.
 func (l *location) move() error {
 	if l.files != nil {
 		return nil
@@ -126,8 +126,8 @@ func (l *location) move() error {
 // copyBatchSize is the number of bytes copied per sync.
 const copyBatchSize = 1 << 20
 
-// copy writes the bucket's entries to new WAL files, which are not in use yet.
-func (l *location) copy() (*WAL, error) {
+// copy writes the bucket's entries to new wal files, which are not in use yet.
+func (l *location) copy() (*wal, error) {
 	home, err := l.entries.Home()
 	if err != nil {
 		return nil, err
@@ -136,11 +136,11 @@ func (l *location) copy() (*WAL, error) {
 	if err := errors.Join(os.RemoveAll(l.dir), os.RemoveAll(tmp), os.Mkdir(tmp, 0o700)); err != nil {
 		return nil, err
 	}
-	files, err := CreateWAL(tmp, home)
+	files, err := createWAL(tmp, home)
 	if err != nil {
 		return nil, err
 	}
-	var batch []WALEntry
+	var batch []walEntry
 	size := 0
 	flush := func() error {
 		if len(batch) == 0 {
@@ -150,8 +150,8 @@ func (l *location) copy() (*WAL, error) {
 		batch, size = nil, 0
 		return err
 	}
-	err = l.entries.All(func(e WALEntry) error {
-		batch = append(batch, WALEntry{Index: e.Index, Data: bytes.Clone(e.Data)})
+	err = l.entries.All(func(e walEntry) error {
+		batch = append(batch, walEntry{Index: e.Index, Data: bytes.Clone(e.Data)})
 		if size += len(e.Data); size < copyBatchSize {
 			return nil
 		}
@@ -166,5 +166,5 @@ func (l *location) copy() (*WAL, error) {
 	if err := durable.Rename(tmp, l.dir); err != nil {
 		return nil, err
 	}
-	return OpenWAL(l.dir)
+	return openWAL(l.dir)
 }

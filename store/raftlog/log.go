@@ -146,13 +146,13 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	if err := l.ensureHome(home); err != nil {
 		return err
 	}
-	added := make([]WALEntry, len(logs))
+	added := make([]walEntry, len(logs))
 	stubForm := byte(formStub)
 	if l.crc.Load() {
 		stubForm = formCRC
 	}
 	for i, log := range logs {
-		added[i] = WALEntry{Index: log.Index, Data: encodeEntry(log, stubForm)}
+		added[i] = walEntry{Index: log.Index, Data: encodeEntry(log, stubForm)}
 	}
 	return l.at.entries.Append(added)
 }
@@ -206,7 +206,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 	return l.at.entries.Cut(from, to)
 }
 
-// UseFiles moves the entries to WAL files, where an append needs only one sync. Earlier releases cannot read
+// UseFiles moves the entries to wal files, where an append needs only one sync. Earlier releases cannot read
 // the log afterwards. It is idempotent, and safe to call at any time.
 func (l *Log) UseFiles() error {
 	l.mu.Lock()

@@ -53,7 +53,7 @@ func (l *Log) HasStub(digest string) (bool, error) {
 func (l *Log) Stubs(through uint64) (map[string]bool, error) {
 	found := map[string]bool{}
 	err := l.at.read(func(in entries) error {
-		return in.All(func(e WALEntry) error {
+		return in.All(func(e walEntry) error {
 			if e.Index > through || len(e.Data) > 1 && e.Data[1] == formPlain {
 				return nil
 			}

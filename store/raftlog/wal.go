@@ -17,8 +17,8 @@ import (
 // An entry survives a crash once Append has returned. A torn write is recognized, and was never
 // acknowledged. Any other corruption is an error.
 
-// WAL is a write-ahead log. It allows one writer at a time, and concurrent readers.
-type WAL struct {
+// wal is a write-ahead log. It allows one writer at a time, and concurrent readers.
+type wal struct {
 	dir string
 	// mustRotate is set if the last write failed or was torn by a crash, so that nothing is appended after
 	// that write. Only the writer uses the field.
@@ -26,18 +26,18 @@ type WAL struct {
 
 	mu          sync.RWMutex // guards the fields below
 	segments    []*segment   // oldest first
-	places      map[uint64]place
+	places      map[uint64]walPlace
 	first, last uint64 // 0 if the log is empty
 }
 
-// WALEntry is a numbered log entry.
-type WALEntry struct {
+// walEntry is a numbered log entry.
+type walEntry struct {
 	Index uint64
 	Data  []byte
 }
 
-// place is the location of an entry on disk.
-type place struct {
+// walPlace is the location of an entry on disk.
+type walPlace struct {
 	in   *segment
 	at   int64
 	size int
@@ -49,25 +49,25 @@ const (
 	kindEntries = 'e' // index 8 | length 4 | data, for each
 	kindCut     = 'c' // from 8 | to 8
 
-	entryHead = 8 + 4
+	walEntryHead = 8 + 4
 )
 
-// Home returns the log's home: the name that was passed to CreateWAL or Begin.
-func (l *WAL) Home() (string, error) {
+// Home returns the log's home: the name that was passed to createWAL or Begin.
+func (l *wal) Home() (string, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.tail().begin.Home, nil
 }
 
 // Ends returns the lowest and highest index, or zeros if the log is empty.
-func (l *WAL) Ends() (first, last uint64) {
+func (l *wal) Ends() (first, last uint64) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.first, l.last
 }
 
 // Get returns an entry's data, or nil if it does not exist.
-func (l *WAL) Get(index uint64) ([]byte, error) {
+func (l *wal) Get(index uint64) ([]byte, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	p, ok := l.places[index]
@@ -81,8 +81,8 @@ func (l *WAL) Get(index uint64) ([]byte, error) {
 	return data, p.check(index, data)
 }
 
-func (p place) check(index uint64, data []byte) error {
-	if sum(data) != p.sum {
+func (p walPlace) check(index uint64, data []byte) error {
+	if crcOf(data) != p.sum {
 		return boltfile.Damaged(p.in.path, fmt.Sprintf("entry %d is corrupt", index))
 	}
 	return nil
@@ -90,7 +90,7 @@ func (p place) check(index uint64, data []byte) error {
 
 // All calls each for every entry in order. It reads whole segments. each must not retain the data or call the
 // log.
-func (l *WAL) All(each func(WALEntry) error) error {
+func (l *wal) All(each func(walEntry) error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	var read *segment
@@ -107,7 +107,7 @@ func (l *WAL) All(each func(WALEntry) error) error {
 		if err := p.check(i, data); err != nil {
 			return err
 		}
-		if err := each(WALEntry{Index: i, Data: data}); err != nil {
+		if err := each(walEntry{Index: i, Data: data}); err != nil {
 			return err
 		}
 	}
@@ -115,7 +115,7 @@ func (l *WAL) All(each func(WALEntry) error) error {
 }
 
 // Append adds entries durably and atomically. An entry replaces an existing one with the same index.
-func (l *WAL) Append(entries []WALEntry) error {
+func (l *wal) Append(entries []walEntry) error {
 	size := 1
 	next := l.last + 1
 	for i, e := range entries {
@@ -126,9 +126,9 @@ func (l *WAL) Append(entries []WALEntry) error {
 			return fmt.Errorf("write log entry %d: the log holds entries %d to %d, and would have a gap", e.Index, l.first, next-1)
 		}
 		next = max(next, e.Index+1)
-		size += entryHead + len(e.Data)
+		size += walEntryHead + len(e.Data)
 	}
-	b := append(make([]byte, headSize, frameSize(size)), kindEntries)
+	b := append(make([]byte, frameHeadSize, frameSize(size)), kindEntries)
 	for _, e := range entries {
 		b = binary.BigEndian.AppendUint64(b, e.Index)
 		b = append(binary.BigEndian.AppendUint32(b, uint32(len(e.Data))), e.Data...)
@@ -137,7 +137,7 @@ func (l *WAL) Append(entries []WALEntry) error {
 }
 
 // Cut removes the entries in [from, to]. The range must include one end of the log.
-func (l *WAL) Cut(from, to uint64) error {
+func (l *wal) Cut(from, to uint64) error {
 	from, to = max(from, l.first), min(to, l.last)
 	if from > to || l.last == 0 {
 		return nil
@@ -145,7 +145,7 @@ func (l *WAL) Cut(from, to uint64) error {
 	if from > l.first && to < l.last {
 		return fmt.Errorf("delete log entries %d to %d: the log holds entries %d to %d, and would have a gap", from, to, l.first, l.last)
 	}
-	b := append(make([]byte, headSize, frameSize(17)), kindCut)
+	b := append(make([]byte, frameHeadSize, frameSize(17)), kindCut)
 	b = binary.BigEndian.AppendUint64(b, from)
 	if err := l.write(binary.BigEndian.AppendUint64(b, to)); err != nil {
 		return err
@@ -154,12 +154,12 @@ func (l *WAL) Cut(from, to uint64) error {
 }
 
 // Begin empties the log, and sets the name that Home returns.
-func (l *WAL) Begin(home string) error {
+func (l *wal) Begin(home string) error {
 	if err := l.rotate(segmentHeader{Home: home}); err != nil {
 		return err
 	}
 	l.mu.Lock()
-	l.places, l.first, l.last = map[uint64]place{}, 0, 0
+	l.places, l.first, l.last = map[uint64]walPlace{}, 0, 0
 	for _, s := range l.segments {
 		s.live = 0
 	}
@@ -168,7 +168,7 @@ func (l *WAL) Begin(home string) error {
 }
 
 // Close closes the files. It is idempotent.
-func (l *WAL) Close() error {
+func (l *wal) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var errs []error
@@ -180,17 +180,17 @@ func (l *WAL) Close() error {
 	return errors.Join(errs...)
 }
 
-func (l *WAL) tail() *segment { return l.segments[len(l.segments)-1] }
+func (l *wal) tail() *segment { return l.segments[len(l.segments)-1] }
 
 // write appends a frame durably and applies it to the index. b starts with space for the frame header.
-func (l *WAL) write(b []byte) error {
+func (l *wal) write(b []byte) error {
 	if s := l.tail(); l.mustRotate || s.size >= segmentSize {
 		if err := l.rotate(segmentHeader{Home: s.begin.Home, Before: s.size}); err != nil {
 			return err
 		}
 	}
 	s := l.tail()
-	at, payload := s.size+headSize, b[headSize:]
+	at, payload := s.size+frameHeadSize, b[frameHeadSize:]
 	l.mustRotate = true
 	frame := s.salt.frame(b)
 	if err := s.write(frame); err != nil {
@@ -205,7 +205,7 @@ func (l *WAL) write(b []byte) error {
 
 // rotate starts a new segment. After a failure the file may exist anyway, so the next write rotates again and
 // replaces it.
-func (l *WAL) rotate(begin segmentHeader) error {
+func (l *wal) rotate(begin segmentHeader) error {
 	l.mustRotate = true
 	next, err := createSegment(l.dir, l.tail().number+1, begin)
 	if err != nil {
@@ -219,7 +219,7 @@ func (l *WAL) rotate(begin segmentHeader) error {
 
 // trim removes the oldest segments, stopping at the first one that has a live entry. Each removal is synced
 // before the next, because a gap between segments counts as damage.
-func (l *WAL) trim() error {
+func (l *wal) trim() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.segments) > 1 && l.segments[0].live == 0 {

@@ -16,41 +16,42 @@ import (
 // an all-zero sector or a zero last byte. The checksums are seeded with the segment's salt, so that
 // the data of an entry cannot be made to look like a frame.
 const (
-	alignment = 16
-	headSize  = 16
-	sector    = 512
+	frameAlignment = 16
+	frameHeadSize  = 16
+	sector         = 512
 )
 
 var (
-	mark          = []byte{'w', 'a', 'l', 0xff}
-	padding       = bytes.Repeat([]byte{0xff}, alignment)
-	walCastagnoli = crc32.MakeTable(crc32.Castagnoli)
+	frameMark    = []byte{'w', 'a', 'l', 0xff}
+	framePadding = bytes.Repeat([]byte{0xff}, frameAlignment)
 )
 
 type salt [8]byte
 
-func sum(data []byte) uint32 { return crc32.Checksum(data, walCastagnoli) }
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-func (s salt) sum(data []byte) uint32 { return crc32.Update(sum(s[:]), walCastagnoli, data) }
+func crcOf(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
+
+func (s salt) sum(data []byte) uint32 { return crc32.Update(crcOf(s[:]), castagnoli, data) }
 
 func frameSize(payload int) int {
-	return (headSize + payload + 1 + alignment - 1) / alignment * alignment
+	return (frameHeadSize + payload + 1 + frameAlignment - 1) / frameAlignment * frameAlignment
 }
 
-// frame completes a frame: b holds headSize reserved bytes and the payload. It fills in the header and
+// frame completes a frame: b holds frameHeadSize reserved bytes and the payload. It fills in the header and
 // appends the padding.
 func (s salt) frame(b []byte) []byte {
-	payload := b[headSize:]
+	payload := b[frameHeadSize:]
 	binary.BigEndian.PutUint32(b, uint32(len(payload)))
 	binary.BigEndian.PutUint32(b[4:], s.sum(payload))
 	binary.BigEndian.PutUint32(b[8:], s.sum(b[:8]))
-	copy(b[12:], mark)
-	return append(b, padding[:frameSize(len(payload))-len(b)]...)
+	copy(b[12:], frameMark)
+	return append(b, framePadding[:frameSize(len(payload))-len(b)]...)
 }
 
 // isHead reports whether data starts with a valid frame header.
 func (s salt) isHead(data []byte) bool {
-	return len(data) >= headSize && bytes.Equal(data[12:headSize], mark) && binary.BigEndian.Uint32(data[8:]) == s.sum(data[:8])
+	return len(data) >= frameHeadSize && bytes.Equal(data[12:frameHeadSize], frameMark) && binary.BigEndian.Uint32(data[8:]) == s.sum(data[:8])
 }
 
 // payload returns the payload of the frame at the start of data, or nil if that frame is not intact.
@@ -63,8 +64,8 @@ func (s salt) payload(data []byte) []byte {
 	if len(data) < size {
 		return nil
 	}
-	payload, filled := data[headSize:headSize+n], data[headSize+n:size]
-	if binary.BigEndian.Uint32(data[4:]) != s.sum(payload) || !bytes.Equal(filled, padding[:len(filled)]) {
+	payload, filled := data[frameHeadSize:frameHeadSize+n], data[frameHeadSize+n:size]
+	if binary.BigEndian.Uint32(data[4:]) != s.sum(payload) || !bytes.Equal(filled, framePadding[:len(filled)]) {
 		return nil
 	}
 	return payload
@@ -73,12 +74,12 @@ func (s salt) payload(data []byte) []byte {
 // isTorn reports whether data, which does not start with an intact frame, looks like a final write torn by a
 // crash. at is its offset in the file.
 func (s salt) isTorn(data []byte, at int) bool {
-	for next := alignment; next < len(data); next += alignment {
+	for next := frameAlignment; next < len(data); next += frameAlignment {
 		if s.payload(data[next:]) != nil {
 			return false // a later frame exists, so this one had been synced
 		}
 	}
-	if len(data) < headSize || data[headSize-1] == 0 {
+	if len(data) < frameHeadSize || data[frameHeadSize-1] == 0 {
 		return true
 	}
 	if !s.isHead(data) {

@@ -10,25 +10,25 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// CreateWAL creates an empty log in an existing, empty directory.
-func CreateWAL(dir, home string) (*WAL, error) {
+// createWAL creates an empty log in an existing, empty directory.
+func createWAL(dir, home string) (*wal, error) {
 	s, err := createSegment(dir, 1, segmentHeader{Home: home})
 	if err != nil {
 		return nil, err
 	}
-	return &WAL{dir: dir, segments: []*segment{s}, places: map[uint64]place{}}, nil
+	return &wal{dir: dir, segments: []*segment{s}, places: map[uint64]walPlace{}}, nil
 }
 
-// OpenWAL opens the log in dir. It returns a *boltfile.DamagedError if the log is corrupt.
-func OpenWAL(dir string) (l *WAL, err error) {
-	l = &WAL{dir: dir, places: map[uint64]place{}}
+// openWAL opens the log in dir. It returns a *boltfile.DamagedError if the log is corrupt.
+func openWAL(dir string) (l *wal, err error) {
+	l = &wal{dir: dir, places: map[uint64]walPlace{}}
 	if err := l.open(); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
 }
 
-func (l *WAL) open() error {
+func (l *wal) open() error {
 	numbers, err := segmentNumbers(l.dir)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func segmentNumbers(dir string) (numbers []int, err error) {
 }
 
 // read indexes the entries of all segments.
-func (l *WAL) read() error {
+func (l *wal) read() error {
 	for i, s := range l.segments {
 		limit := int64(0)
 		if i < len(l.segments)-1 {
@@ -106,9 +106,9 @@ func (l *WAL) read() error {
 
 var errFrame = errors.New("unknown or malformed record")
 
-// applyFrame updates the index from a frame in s, given the payload and its offset. During OpenWAL, a frame that
+// applyFrame updates the index from a frame in s, given the payload and its offset. During openWAL, a frame that
 // cuts the log may refer to missing entries, whose segments were already deleted.
-func (l *WAL) applyFrame(s *segment, payload []byte, at int64) error {
+func (l *wal) applyFrame(s *segment, payload []byte, at int64) error {
 	if len(payload) == 17 && payload[0] == kindCut {
 		l.forget(binary.BigEndian.Uint64(payload[1:]), binary.BigEndian.Uint64(payload[9:]))
 		return nil
@@ -117,21 +117,21 @@ func (l *WAL) applyFrame(s *segment, payload []byte, at int64) error {
 		return errFrame
 	}
 	for from := 1; from < len(payload); {
-		if len(payload) < from+entryHead {
+		if len(payload) < from+walEntryHead {
 			return errFrame
 		}
 		index, size := binary.BigEndian.Uint64(payload[from:]), int(binary.BigEndian.Uint32(payload[from+8:]))
-		from += entryHead
+		from += walEntryHead
 		if len(payload) < from+size {
 			return errFrame
 		}
-		l.place(index, place{in: s, at: at + int64(from), size: size, sum: sum(payload[from : from+size])})
+		l.place(index, walPlace{in: s, at: at + int64(from), size: size, sum: crcOf(payload[from : from+size])})
 		from += size
 	}
 	return nil
 }
 
-func (l *WAL) place(index uint64, p place) {
+func (l *wal) place(index uint64, p walPlace) {
 	if old, ok := l.places[index]; ok {
 		old.in.live--
 	}
@@ -142,7 +142,7 @@ func (l *WAL) place(index uint64, p place) {
 	}
 }
 
-func (l *WAL) forget(from, to uint64) {
+func (l *wal) forget(from, to uint64) {
 	for i := from; i <= to; i++ {
 		if p, ok := l.places[i]; ok {
 			p.in.live--

@@ -36,9 +36,9 @@ type segmentHeader struct {
 }
 
 const (
-	magic     = "theseus1"
-	firstAt   = len(magic) + len(salt{})
-	tmpSuffix = ".tmp"
+	segmentMagic = "theseus1"
+	firstAt      = len(segmentMagic) + len(salt{})
+	tmpSuffix    = ".tmp"
 
 	// segmentSize is preallocated, so that an append need not change the file's size. A new segment starts
 	// once this size is reached, and disk space is freed by whole segments.
@@ -58,7 +58,7 @@ func createSegment(dir string, number int, begin segmentHeader) (s *segment, err
 	if err != nil {
 		return nil, err
 	}
-	raw = append([]byte(magic), append(s.salt[:], s.salt.frame(append(make([]byte, headSize), raw...))...)...)
+	raw = append([]byte(segmentMagic), append(s.salt[:], s.salt.frame(append(make([]byte, frameHeadSize), raw...))...)...)
 	s.size = int64(len(raw))
 	if s.file, err = os.OpenFile(path+tmpSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600); err != nil {
 		return nil, err
@@ -103,8 +103,8 @@ func openSegment(dir string, number int) (*segment, error) {
 	n, _ := file.ReadAt(head, 0)
 	head = head[:n]
 	var first []byte
-	if n > firstAt && string(head[:len(magic)]) == magic {
-		copy(s.salt[:], head[len(magic):])
+	if n > firstAt && string(head[:len(segmentMagic)]) == segmentMagic {
+		copy(s.salt[:], head[len(segmentMagic):])
 		first = s.salt.payload(head[firstAt:])
 	}
 	if first == nil {
@@ -169,7 +169,7 @@ func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at in
 		if payload == nil {
 			return s.checkTail(limit, rest)
 		}
-		if err := each(payload, s.size+headSize); err != nil {
+		if err := each(payload, s.size+frameHeadSize); err != nil {
 			return false, boltfile.Damaged(s.path, err)
 		}
 		s.size += int64(frameSize(len(payload)))

@@ -11,19 +11,19 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-func entry(index uint64, size int) WALEntry {
-	return WALEntry{Index: index, Data: bytes.Repeat([]byte{byte(index)}, size)}
+func entry(index uint64, size int) walEntry {
+	return walEntry{Index: index, Data: bytes.Repeat([]byte{byte(index)}, size)}
 }
 
-func created(t *testing.T, entries ...WALEntry) *WAL {
+func created(t *testing.T, entries ...walEntry) *wal {
 	t.Helper()
-	l, err := CreateWAL(t.TempDir(), "home")
+	l, err := createWAL(t.TempDir(), "home")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
 	for _, e := range entries {
-		if err := l.Append([]WALEntry{e}); err != nil {
+		if err := l.Append([]walEntry{e}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -31,7 +31,7 @@ func created(t *testing.T, entries ...WALEntry) *WAL {
 }
 
 // written returns the path and the valid content of the last segment.
-func (l *WAL) written(t *testing.T) (path string, data []byte) {
+func (l *wal) written(t *testing.T) (path string, data []byte) {
 	t.Helper()
 	s := l.tail()
 	data, err := os.ReadFile(s.path)
@@ -42,10 +42,10 @@ func (l *WAL) written(t *testing.T) (path string, data []byte) {
 }
 
 // scanTail scans data as if it were the last segment, and returns the last index.
-func (l *WAL) scanTail(data []byte) (last uint64, err error) {
+func (l *wal) scanTail(data []byte) (last uint64, err error) {
 	s := &segment{path: "it", salt: l.tail().salt}
 	s.size = int64(firstAt + frameSize(len(s.salt.payload(data[firstAt:]))))
-	other := &WAL{places: map[uint64]place{}}
+	other := &wal{places: map[uint64]walPlace{}}
 	_, err = s.scan(data, 0, func(payload []byte, at int64) error { return other.applyFrame(s, payload, at) })
 	return other.last, err
 }
@@ -61,7 +61,7 @@ func without(data []byte, from, to int) []byte {
 func TestScan_DropsTornWrite(t *testing.T) {
 	l := created(t, entry(1, 100), entry(2, 200))
 	_, before := l.written(t)
-	if err := l.Append([]WALEntry{entry(3, 300), entry(4, 700), entry(5, 1)}); err != nil {
+	if err := l.Append([]walEntry{entry(3, 300), entry(4, 700), entry(5, 1)}); err != nil {
 		t.Fatal(err)
 	}
 	_, after := l.written(t)
@@ -82,8 +82,8 @@ func TestScan_DropsTornWrite(t *testing.T) {
 func TestScan_DetectsCorruption(t *testing.T) {
 	l := created(t, entry(1, 300), entry(2, 900), entry(3, 700))
 	_, whole := l.written(t)
-	begun := int(l.places[1].at) - headSize - 1 - entryHead
-	last := int(l.places[3].at) - headSize - 1 - entryHead
+	begun := int(l.places[1].at) - frameHeadSize - 1 - walEntryHead
+	last := int(l.places[3].at) - frameHeadSize - 1 - walEntryHead
 	refused := func(what string, data []byte) {
 		if _, err := l.scanTail(data); !errors.As(err, new(*boltfile.DamagedError)) {
 			t.Errorf("%s: %v", what, err)
@@ -100,11 +100,11 @@ func TestScan_DetectsCorruption(t *testing.T) {
 	}
 }
 
-func reopened(t *testing.T, l *WAL) *WAL {
+func reopened(t *testing.T, l *wal) *wal {
 	t.Helper()
 	err := l.Close()
 	if err == nil {
-		l, err = OpenWAL(l.dir)
+		l, err = openWAL(l.dir)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -113,10 +113,10 @@ func reopened(t *testing.T, l *WAL) *WAL {
 	return l
 }
 
-func (l *WAL) want(t *testing.T, first, last uint64) {
+func (l *wal) want(t *testing.T, first, last uint64) {
 	t.Helper()
 	next := first
-	err := l.All(func(e WALEntry) error {
+	err := l.All(func(e walEntry) error {
 		if data, err := l.Get(e.Index); err != nil || e.Index != next || !bytes.Equal(data, e.Data) || !bytes.Equal(data, entry(next, len(data)).Data) {
 			return fmt.Errorf("entry %d, %.20x, %.20x, %v, want entry %d", e.Index, e.Data, data, err, next)
 		}
@@ -131,7 +131,7 @@ func (l *WAL) want(t *testing.T, first, last uint64) {
 func TestAppend_RotatesAfterTornWrite(t *testing.T) {
 	l := created(t, entry(1, 300))
 	_, before := l.written(t)
-	if err := l.Append([]WALEntry{entry(2, 9000)}); err != nil {
+	if err := l.Append([]walEntry{entry(2, 9000)}); err != nil {
 		t.Fatal(err)
 	}
 	path, after := l.written(t)
@@ -141,7 +141,7 @@ func TestAppend_RotatesAfterTornWrite(t *testing.T) {
 	for last := range uint64(4) {
 		l = reopened(t, l)
 		l.want(t, 1, last+1)
-		if err := l.Append([]WALEntry{entry(last+2, 100)}); err != nil {
+		if err := l.Append([]walEntry{entry(last+2, 100)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -154,7 +154,7 @@ func TestCut_FreesSegments(t *testing.T) {
 	l := created(t)
 	const size = segmentSize / 4
 	for i := range uint64(14) {
-		if err := l.Append([]WALEntry{entry(i+1, size)}); err != nil {
+		if err := l.Append([]walEntry{entry(i+1, size)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -166,7 +166,7 @@ func TestCut_FreesSegments(t *testing.T) {
 		return len(all)
 	}
 	many := files()
-	if err := errors.Join(l.Cut(0, 9), l.Cut(13, 30), l.Append([]WALEntry{entry(13, 5)})); err != nil {
+	if err := errors.Join(l.Cut(0, 9), l.Cut(13, 30), l.Append([]walEntry{entry(13, 5)})); err != nil {
 		t.Fatal(err)
 	}
 	l.want(t, 10, 13)
@@ -196,14 +196,14 @@ func TestOpen_IncompleteLog(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := created(t)
 			for i := range uint64(13) {
-				if err := l.Append([]WALEntry{entry(i+1, segmentSize/4)}); err != nil {
+				if err := l.Append([]walEntry{entry(i+1, segmentSize/4)}); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if err := errors.Join(l.Close(), corrupt(l.dir)); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := OpenWAL(l.dir); !errors.As(err, new(*boltfile.DamagedError)) || !strings.Contains(err.Error(), l.dir) {
+			if _, err := openWAL(l.dir); !errors.As(err, new(*boltfile.DamagedError)) || !strings.Contains(err.Error(), l.dir) {
 				t.Errorf("got %v", err)
 			}
 		})
@@ -217,7 +217,7 @@ func TestAll_ConcurrentAppend(t *testing.T) {
 	go func() {
 		var err error
 		for i := uint64(2); i <= 50 && err == nil; i++ {
-			err = l.Append([]WALEntry{entry(i, 100)})
+			err = l.Append([]walEntry{entry(i, 100)})
 		}
 		ended <- err
 	}()
@@ -230,7 +230,7 @@ func TestAll_ConcurrentAppend(t *testing.T) {
 			l.want(t, 1, 50)
 			return
 		default:
-			if err := l.All(func(WALEntry) error { return nil }); err != nil {
+			if err := l.All(func(walEntry) error { return nil }); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -18,7 +18,7 @@ type LaterField struct {
 // Find reads the JSON, not a decoded value, because a strict decoder rejects an unknown key even if its value
 // is null or empty. It reads nothing if t has no field above level.
 func FindLater(raw []byte, t reflect.Type, level int) (*LaterField, error) {
-	p := planOf(t)
+	p := levelPlanOf(t)
 	if p.highest <= level {
 		return nil, nil
 	}
@@ -37,7 +37,7 @@ type skipped struct{}
 func (*skipped) UnmarshalJSON([]byte) error { return nil }
 
 // value searches the decoder's next value, which has the plan p.
-func (s search) value(p *plan) (*LaterField, error) {
+func (s search) value(p *levelPlan) (*LaterField, error) {
 	if p == nil || p.highest <= s.level {
 		return nil, s.decoder.Decode(&skipped{})
 	}
@@ -61,7 +61,7 @@ func (s search) value(p *plan) (*LaterField, error) {
 }
 
 // member searches the next key and value of a struct or map that has the plan p.
-func (s search) member(p *plan) (*LaterField, error) {
+func (s search) member(p *levelPlan) (*LaterField, error) {
 	token, err := s.decoder.Token()
 	if err != nil {
 		return nil, err

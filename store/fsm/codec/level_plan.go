@@ -16,35 +16,35 @@ import (
 //
 // A field without the tag is as old as the field or command around it. Types must not be recursive.
 
-// plan lists the ways from a type to the tagged fields in it.
-type plan struct {
-	highest int     // the highest level in the type; 0 if it has no tag
-	elem    *plan   // of a slice, an array or a map
-	fields  []field // of a struct, with those of embedded structs: the fields that have or contain a tag
+// levelPlan lists the ways from a type to the tagged fields in it.
+type levelPlan struct {
+	highest int          // the highest level in the type; 0 if it has no tag
+	elem    *levelPlan   // of a slice, an array or a map
+	fields  []levelField // of a struct, with those of embedded structs: the fields that have or contain a tag
 }
 
-type field struct {
+type levelField struct {
 	key      string // in JSON
 	level    int    // 0 without a tag
-	plan     *plan
+	plan     *levelPlan
 	index    int // in the struct; for a promoted field, that of the embedded struct
 	promoted bool
 }
 
-// plans caches the *plan of each reflect.Type.
-var plans sync.Map
+// levelPlans caches the *levelPlan of each reflect.Type.
+var levelPlans sync.Map
 
-// planOf returns the plan of a type. A pointer has the plan of its target. It panics if a tag is invalid.
-func planOf(t reflect.Type) *plan {
-	if cached, found := plans.Load(t); found {
-		return cached.(*plan)
+// levelPlanOf returns the plan of a type. A pointer has the plan of its target. It panics if a tag is invalid.
+func levelPlanOf(t reflect.Type) *levelPlan {
+	if cached, found := levelPlans.Load(t); found {
+		return cached.(*levelPlan)
 	}
-	p := &plan{}
+	p := &levelPlan{}
 	switch t.Kind() {
 	case reflect.Pointer:
-		p = planOf(t.Elem())
+		p = levelPlanOf(t.Elem())
 	case reflect.Slice, reflect.Array, reflect.Map:
-		p.elem = planOf(t.Elem())
+		p.elem = levelPlanOf(t.Elem())
 		p.highest = p.elem.highest
 	case reflect.Struct:
 		for f := range t.Fields() {
@@ -54,7 +54,7 @@ func planOf(t reflect.Type) *plan {
 	if p.highest > 0 && hasOwnEncoding(t) {
 		panic(fmt.Sprintf("%s encodes or decodes itself, so the levels of its fields cannot be checked", t))
 	}
-	plans.Store(t, p)
+	levelPlans.Store(t, p)
 	return p
 }
 
@@ -64,7 +64,7 @@ func hasOwnEncoding(t reflect.Type) bool {
 }
 
 // addField adds a field of the struct owner, under the key that encoding/json gives it.
-func (p *plan) addField(owner reflect.Type, f reflect.StructField) {
+func (p *levelPlan) addField(owner reflect.Type, f reflect.StructField) {
 	tag := f.Tag.Get("json")
 	key, _, _ := strings.Cut(tag, ",")
 	embedded := f.Anonymous && key == "" && isStruct(f.Type)
@@ -72,23 +72,23 @@ func (p *plan) addField(owner reflect.Type, f reflect.StructField) {
 	if hidden || tag == "-" {
 		return
 	}
-	level, inner := levelOf(owner, f), planOf(f.Type)
+	level, inner := levelOf(owner, f), levelPlanOf(f.Type)
 	if embedded {
 		if level > 0 {
 			panic(fmt.Sprintf("%s.%s is embedded and has no key: put the level on its fields", owner, f.Name))
 		}
 		for _, of := range inner.fields {
-			p.add(field{key: of.key, level: of.level, plan: of.plan, index: f.Index[0], promoted: true})
+			p.add(levelField{key: of.key, level: of.level, plan: of.plan, index: f.Index[0], promoted: true})
 		}
 		return
 	}
 	if key == "" {
 		key = f.Name
 	}
-	p.add(field{key: key, level: level, plan: inner, index: f.Index[0]})
+	p.add(levelField{key: key, level: level, plan: inner, index: f.Index[0]})
 }
 
-func (p *plan) add(f field) {
+func (p *levelPlan) add(f levelField) {
 	if highest := max(f.level, f.plan.highest); highest > 0 {
 		p.fields = append(p.fields, f)
 		p.highest = max(p.highest, highest)

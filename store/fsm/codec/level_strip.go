@@ -11,7 +11,7 @@ func StripLater[T any](v T, level int) T {
 
 // strip changes v, which must be settable, but nothing that v refers to.
 func strip(v reflect.Value, level int) {
-	p := planOf(v.Type())
+	p := levelPlanOf(v.Type())
 	if p.highest <= level || v.IsZero() {
 		return
 	}

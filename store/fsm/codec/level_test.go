@@ -156,7 +156,7 @@ func TestPlan_InvalidTags(t *testing.T) {
 					t.Errorf("the panic is %s", got)
 				}
 			}()
-			planOf(typ)
+			levelPlanOf(typ)
 		})
 	}
 }

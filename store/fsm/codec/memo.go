@@ -13,10 +13,10 @@ import (
 // Cache holds two versions of each record, because readers see the old one while a transaction writes the new one.
 // Only Lend shares memory with its caller. It is safe for concurrent use.
 type Cache struct {
-	records *lru.Cache[string, [2]version]
+	records *lru.Cache[string, [2]cachedVersion]
 }
 
-type version struct {
+type cachedVersion struct {
 	raw   []byte
 	value reflect.Value
 	exact bool // value encodes as raw, which need not hold for a decoded value
@@ -24,7 +24,7 @@ type version struct {
 
 // NewCache returns a Cache for a number of records, which must be positive.
 func NewCache(records int) *Cache {
-	c, err := lru.New[string, [2]version](records)
+	c, err := lru.New[string, [2]cachedVersion](records)
 	if err != nil {
 		panic(err)
 	}
@@ -89,6 +89,6 @@ func (c *Cache) store(key, raw []byte, value any, encoded bool) {
 		versions[1] = versions[0]
 	}
 	exact := encoded && reflect.DeepEqual(own.Interface(), from.Interface())
-	versions[0] = version{bytes.Clone(raw), own, exact}
+	versions[0] = cachedVersion{bytes.Clone(raw), own, exact}
 	c.records.Add(string(key), versions)
 }

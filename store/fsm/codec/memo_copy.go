@@ -26,7 +26,7 @@ type copyField struct {
 // flat reports whether an assignment copies a value completely.
 func (p *copyPlan) flat() bool { return p.elem == nil && len(p.fields) == 0 }
 
-var copyPlans sync.Map // from reflect.Type to *plan
+var copyPlans sync.Map // from reflect.Type to *copyPlan
 
 func copyPlanOf(t reflect.Type) *copyPlan {
 	if p, known := copyPlans.Load(t); known {

@@ -12,12 +12,12 @@ import (
 
 // Form maps the field names of a record type to their kinds. It includes only fields whose type can be
 // recognized from the first bytes of a value.
-type Form map[string]kind
+type Form map[string]formKind
 
-type kind int
+type formKind int
 
 const (
-	boolean kind = iota + 1
+	boolean formKind = iota + 1
 	text
 	stringList // []string
 	stringMap  // map[string]string
@@ -30,7 +30,7 @@ func FormOf[R any]() Form {
 	if t.Kind() != reflect.Struct || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
 		return form
 	}
-	kinds := map[reflect.Type]kind{reflect.TypeFor[bool](): boolean, reflect.TypeFor[string](): text,
+	kinds := map[reflect.Type]formKind{reflect.TypeFor[bool](): boolean, reflect.TypeFor[string](): text,
 		reflect.TypeFor[[]string](): stringList, reflect.TypeFor[map[string]string](): stringMap, reflect.TypeFor[map[string]any](): object}
 	for i := range t.NumField() {
 		if f := t.Field(i); f.IsExported() && !f.Anonymous && f.Tag == "" && kinds[f.Type] != 0 {
@@ -49,7 +49,7 @@ func (f Form) Fits(raw []byte) bool {
 	return members(raw, func(name, value []byte) bool { return f[string(name)].fits(value) })
 }
 
-func (k kind) fits(value []byte) bool {
+func (k formKind) fits(value []byte) bool {
 	first := value[0]
 	switch k {
 	case boolean:

@@ -63,8 +63,8 @@ func (e *FeedEntry) Note(c Change) {
 }
 
 const (
-	feedKept = 1 << 15 // changes retained; the oldest are dropped first
-	trimStep = 1 << 10 // trim only after this many new changes, since each trim writes an extra page
+	feedKept     = 1 << 15 // changes retained; the oldest are dropped first
+	feedTrimStep = 1 << 10 // trim only after this many new changes, since each trim writes an extra page
 )
 
 var (
@@ -72,35 +72,35 @@ var (
 	keyFeed   = []byte("changes")
 )
 
-// Feed is the change feed in a bucket. Position is the log position stored with the records. If that position
+// changeFeed is the change feed in a bucket. Position is the log position stored with the records. If that position
 // changes without a call to Move, the feed has missed changes and starts over.
-type Feed struct {
+type changeFeed struct {
 	Bucket   *bolt.Bucket
 	Position []byte // starts with the index
 }
 
-// extent is the range that a feed covers.
-type extent struct {
+// feedExtent is the range that a feed covers.
+type feedExtent struct {
 	since uint64 // the feed is complete for entries after this index
 	total uint64 // changes since the feed began
 }
 
-func (e extent) bytes(position []byte) []byte {
+func (e feedExtent) bytes(position []byte) []byte {
 	raw := binary.BigEndian.AppendUint64(nil, e.since)
 	return append(binary.BigEndian.AppendUint64(raw, e.total), position...)
 }
 
 // extent returns the feed's range. broken means that it has missed changes and must start over.
-func (f Feed) extent() (e extent, broken bool) {
+func (f changeFeed) extent() (e feedExtent, broken bool) {
 	raw := f.Bucket.Get(keyExtent)
 	if len(raw) < 16 || !bytes.Equal(raw[16:], f.Position) {
-		return extent{since: indexOf(f.Position)}, true
+		return feedExtent{since: feedIndexOf(f.Position)}, true
 	}
-	return extent{since: binary.BigEndian.Uint64(raw), total: binary.BigEndian.Uint64(raw[8:])}, false
+	return feedExtent{since: binary.BigEndian.Uint64(raw), total: binary.BigEndian.Uint64(raw[8:])}, false
 }
 
-// indexOf returns the index at the start of a position or key.
-func indexOf(raw []byte) uint64 {
+// feedIndexOf returns the index at the start of a position or key.
+func feedIndexOf(raw []byte) uint64 {
 	if len(raw) < 8 {
 		return 0
 	}
@@ -108,7 +108,7 @@ func indexOf(raw []byte) uint64 {
 }
 
 // open returns the feed's bucket and range. It empties a broken feed first.
-func (f Feed) open() (*bolt.Bucket, extent, error) {
+func (f changeFeed) open() (*bolt.Bucket, feedExtent, error) {
 	e, broken := f.extent()
 	if broken {
 		if err := f.empty(); err != nil {
@@ -119,7 +119,7 @@ func (f Feed) open() (*bolt.Bucket, extent, error) {
 	return b, e, err
 }
 
-func (f Feed) empty() error {
+func (f changeFeed) empty() error {
 	err := f.Bucket.DeleteBucket(keyFeed)
 	if err != nil && !errors.Is(err, bolterrors.ErrBucketNotFound) {
 		return fmt.Errorf("empty the change feed: %w", err)
@@ -128,7 +128,7 @@ func (f Feed) empty() error {
 }
 
 // Add appends the changes of one entry.
-func (f Feed) Add(e FeedEntry) error {
+func (f changeFeed) Add(e FeedEntry) error {
 	b, covered, err := f.open()
 	if err != nil {
 		return err
@@ -137,41 +137,39 @@ func (f Feed) Add(e FeedEntry) error {
 	if err != nil {
 		return fmt.Errorf("write changes: %w", err)
 	}
-	before := covered.total / trimStep
+	before := covered.total / feedTrimStep
 	covered.total += uint64(len(e.Changes))
 	b.FillPercent = 1 // entries arrive in order
-	if err := b.Put(key(e.Index), append(key(covered.total), raw...)); err != nil {
+	if err := b.Put(sequence(e.Index), append(sequence(covered.total), raw...)); err != nil {
 		return err
 	}
-	if covered.total/trimStep > before {
-		if covered.since, err = trim(b, covered); err != nil {
+	if covered.total/feedTrimStep > before {
+		if covered.since, err = trimFeed(b, covered); err != nil {
 			return err
 		}
 	}
 	return f.Bucket.Put(keyExtent, covered.bytes(f.Position))
 }
 
-func key(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
-
-// trim deletes the oldest entries, and returns the index of the last one deleted.
-func trim(b *bolt.Bucket, covered extent) (since uint64, err error) {
+// trimFeed deletes the oldest entries, and returns the index of the last one deleted.
+func trimFeed(b *bolt.Bucket, covered feedExtent) (since uint64, err error) {
 	since = covered.since
 	var old [][]byte
 	c := b.Cursor()
-	for k, raw := c.First(); k != nil && covered.total-indexOf(raw) >= feedKept; k, raw = c.Next() {
+	for k, raw := c.First(); k != nil && covered.total-feedIndexOf(raw) >= feedKept; k, raw = c.Next() {
 		old = append(old, bytes.Clone(k))
 	}
 	for _, k := range old {
 		if err := b.Delete(k); err != nil {
 			return since, fmt.Errorf("forget old changes: %w", err)
 		}
-		since = indexOf(k)
+		since = feedIndexOf(k)
 	}
 	return since, nil
 }
 
 // Move tells the feed the new log position of the records. Call it before storing that position.
-func (f Feed) Move(to []byte) error {
+func (f changeFeed) Move(to []byte) error {
 	_, covered, err := f.open()
 	if err != nil {
 		return err
@@ -180,18 +178,18 @@ func (f Feed) Move(to []byte) error {
 }
 
 // Forget empties the feed, which starts over after index.
-func (f Feed) Forget(index uint64) error {
+func (f changeFeed) Forget(index uint64) error {
 	if err := f.empty(); err != nil {
 		return err
 	}
-	return f.Bucket.Put(keyExtent, extent{since: index}.bytes(f.Position))
+	return f.Bucket.Put(keyExtent, feedExtent{since: index}.bytes(f.Position))
 }
 
 // ErrForgotten is returned for changes that are no longer retained.
 var ErrForgotten = errors.New("these changes are not kept any more")
 
 // After returns the entries after index, oldest first. It stops once they hold at least limit changes.
-func (f Feed) After(index uint64, limit int) (all []FeedEntry, err error) {
+func (f changeFeed) After(index uint64, limit int) (all []FeedEntry, err error) {
 	covered, broken := f.extent()
 	if index < covered.since {
 		return nil, ErrForgotten
@@ -201,8 +199,8 @@ func (f Feed) After(index uint64, limit int) (all []FeedEntry, err error) {
 		return nil, nil
 	}
 	c, n := b.Cursor(), 0
-	for k, raw := c.Seek(key(index + 1)); k != nil && n < limit; k, raw = c.Next() {
-		e := FeedEntry{Index: indexOf(k)}
+	for k, raw := c.Seek(sequence(index + 1)); k != nil && n < limit; k, raw = c.Next() {
+		e := FeedEntry{Index: feedIndexOf(k)}
 		// Ignore fields that a later version has added.
 		if err := json.Unmarshal(raw[8:], &e); err != nil {
 			return nil, fmt.Errorf("read the changes of entry %d: %w", e.Index, err)

@@ -11,7 +11,7 @@ import (
 type ProfileParams struct{ bucket *bolt.Bucket }
 
 // Params returns the params of a split profile, or nil if the profile is missing or not split.
-func (t ProfileTable) Params(name []byte) *ProfileParams {
+func (t profileTable) Params(name []byte) *ProfileParams {
 	if b := t.params.Bucket(name); b != nil {
 		return &ProfileParams{b}
 	}

@@ -9,46 +9,42 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The code in profiles*.go stores profiles in the records. A small profile is one JSON record. A large one
+// This file and profile_params.go store profiles in the records. A small profile is one JSON record. A large one
 // has a record per param, so the cost of writing a param does not grow with the profile. Readers
 // see one record either way.
 
-// The buckets that hold profiles.
-var (
-	ProfileBucket = []byte("profiles")
-	// ParamsBucket has a sub-bucket for each split profile, with its params by key. The sub-bucket's sequence
-	// holds their total size as JSON, counting a comma after each.
-	ParamsBucket = []byte("params")
-)
+// bucketParams has a sub-bucket for each split profile, with its params by key. The sub-bucket's sequence
+// holds their total size as JSON, counting a comma after each.
+var bucketParams = []byte("params")
 
-// WholeProfile is the JSON size up to which a profile is best stored as one record, since a disk writes at least a
+// wholeProfile is the JSON size up to which a profile is best stored as one record, since a disk writes at least a
 // page.
-const WholeProfile = 4096
+const wholeProfile = 4096
 
 // paramKeyLimit is the longest key of a separately stored param, far below bbolt's limit.
 const paramKeyLimit = 1024
 
-// ProfileTable accesses the profiles in a transaction.
-type ProfileTable struct{ profiles, params *bolt.Bucket }
+// profileTable accesses the profiles in a transaction.
+type profileTable struct{ profiles, params *bolt.Bucket }
 
-// ProfilesIn returns the ProfileTable for tx.
-func ProfilesIn(tx *bolt.Tx) ProfileTable {
-	return ProfileTable{profiles: tx.Bucket(ProfileBucket), params: tx.Bucket(ParamsBucket)}
+// profilesIn returns the profileTable for tx.
+func profilesIn(tx *bolt.Tx) profileTable {
+	return profileTable{profiles: tx.Bucket(bucketProfiles), params: tx.Bucket(bucketParams)}
 }
 
 // Has reports whether there is a profile of that name.
-func (t ProfileTable) Has(name []byte) bool { return t.profiles.Get(name) != nil }
+func (t profileTable) Has(name []byte) bool { return t.profiles.Get(name) != nil }
 
 // Get returns a profile as one record, or nil. The result is valid until the transaction ends.
-func (t ProfileTable) Get(name []byte) []byte { return t.join(name, t.profiles.Get(name)) }
+func (t profileTable) Get(name []byte) []byte { return t.join(name, t.profiles.Get(name)) }
 
 // Size returns the length of a profile as one record, or 0 if it does not exist.
-func (t ProfileTable) Size(name []byte) int {
-	return ProfileEntry{Name: name, table: t, record: t.profiles.Get(name)}.Size()
+func (t profileTable) Size(name []byte) int {
+	return profileEntry{Name: name, table: t, record: t.profiles.Get(name)}.Size()
 }
 
 // Put stores a profile as one record.
-func (t ProfileTable) Put(name, record []byte) error {
+func (t profileTable) Put(name, record []byte) error {
 	if err := t.unsplit(name); err != nil {
 		return err
 	}
@@ -57,7 +53,7 @@ func (t ProfileTable) Put(name, record []byte) error {
 
 // PutSplit stores a profile with one record per param. If a key is unsuitable for that, it changes nothing
 // and returns false.
-func (t ProfileTable) PutSplit(p model.Profile) (bool, error) {
+func (t profileTable) PutSplit(p model.Profile) (bool, error) {
 	for key := range p.Params {
 		if !canBeRecord(key) {
 			return false, nil
@@ -87,14 +83,14 @@ func (t ProfileTable) PutSplit(p model.Profile) (bool, error) {
 func canBeRecord(key string) bool { return key != "" && len(key) <= paramKeyLimit }
 
 // Delete removes a profile, if it exists.
-func (t ProfileTable) Delete(name []byte) error {
+func (t profileTable) Delete(name []byte) error {
 	if err := t.unsplit(name); err != nil {
 		return err
 	}
 	return t.profiles.Delete(name)
 }
 
-func (t ProfileTable) unsplit(name []byte) error {
+func (t profileTable) unsplit(name []byte) error {
 	if t.params.Bucket(name) == nil {
 		return nil
 	}
@@ -102,32 +98,32 @@ func (t ProfileTable) unsplit(name []byte) error {
 }
 
 // Each calls do for the profiles in name order, starting after the given name, until do returns false.
-func (t ProfileTable) Each(after []byte, do func(ProfileEntry) (more bool, err error)) error {
+func (t profileTable) Each(after []byte, do func(profileEntry) (more bool, err error)) error {
 	c := t.profiles.Cursor()
 	k, record := c.Seek(after)
 	if bytes.Equal(k, after) {
 		k, record = c.Next()
 	}
 	for ; k != nil; k, record = c.Next() {
-		if more, err := do(ProfileEntry{Name: k, table: t, record: record}); !more || err != nil {
+		if more, err := do(profileEntry{Name: k, table: t, record: record}); !more || err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// ProfileEntry is a profile whose record is assembled on demand.
-type ProfileEntry struct {
+// profileEntry is a profile whose record is assembled on demand.
+type profileEntry struct {
 	Name   []byte
-	table  ProfileTable
+	table  profileTable
 	record []byte
 }
 
-// Record returns the profile as ProfileTable.Get does.
-func (e ProfileEntry) Record() []byte { return e.table.join(e.Name, e.record) }
+// Record returns the profile as profileTable.Get does.
+func (e profileEntry) Record() []byte { return e.table.join(e.Name, e.record) }
 
 // Size returns the length of Record's result.
-func (e ProfileEntry) Size() int {
+func (e profileEntry) Size() int {
 	params := e.table.Params(e.Name)
 	if params == nil {
 		return len(e.record)
@@ -139,7 +135,7 @@ func (e ProfileEntry) Size() int {
 // quotes would be escaped, and the profile's other objects hold only strings.
 var noParams = []byte(`"Params":null`)
 
-func (t ProfileTable) join(name, record []byte) []byte {
+func (t profileTable) join(name, record []byte) []byte {
 	params := t.Params(name)
 	if record == nil || params == nil {
 		return record

@@ -26,16 +26,16 @@ func newRecords(t *testing.T) *records {
 	return &records{t: t, db: db, at: changesPosition(0)}
 }
 
-func changesPosition(index uint64) []byte { return append(key(index), key(1)...) }
+func changesPosition(index uint64) []byte { return append(sequence(index), sequence(1)...) }
 
-func (r *records) do(f func(Feed) error) {
+func (r *records) do(f func(changeFeed) error) {
 	r.t.Helper()
 	err := r.db.Update(func(tx *bolt.Tx) error {
 		b, err := tx.CreateBucketIfNotExists([]byte("meta"))
 		if err != nil {
 			return err
 		}
-		return f(Feed{Bucket: b, Position: r.at})
+		return f(changeFeed{Bucket: b, Position: r.at})
 	})
 	if err != nil {
 		r.t.Fatal(err)
@@ -45,7 +45,7 @@ func (r *records) do(f func(Feed) error) {
 // apply adds the entries from..to, each with the given number of changes.
 func (r *records) apply(from, to uint64, objects int) {
 	r.t.Helper()
-	r.do(func(f Feed) error {
+	r.do(func(f changeFeed) error {
 		for i := from; i <= to; i++ {
 			if err := f.Add(FeedEntry{Index: i, Changes: make([]Change, objects)}); err != nil {
 				return err
@@ -56,10 +56,10 @@ func (r *records) apply(from, to uint64, objects int) {
 	r.at = changesPosition(to)
 }
 
-// after returns the indexes of the entries that Feed.After returns.
+// after returns the indexes of the entries that changeFeed.After returns.
 func (r *records) after(index uint64, limit int) (all []uint64, err error) {
 	r.t.Helper()
-	r.do(func(f Feed) error {
+	r.do(func(f changeFeed) error {
 		var entries []FeedEntry
 		entries, err = f.After(index, limit)
 		for _, e := range entries {
@@ -91,7 +91,7 @@ func TestFeed_AfterReturnsLaterEntries(t *testing.T) {
 
 func TestFeed_TrimsOldest(t *testing.T) {
 	r := newRecords(t)
-	const each = trimStep / 2
+	const each = feedTrimStep / 2
 	last := uint64(feedKept/each + 10)
 	r.apply(1, last, each)
 	r.expect(0, 1, nil, ErrForgotten)
