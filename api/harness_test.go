@@ -32,6 +32,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/notify"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/stage"
@@ -156,8 +157,9 @@ func (c *soloCluster) Enrol(_ context.Context, r pki.JoinRequest) (pki.JoinAnswe
 const joiner = `{"Token":"tk","ID":"m4","Name":"n4","API":"https://127.0.0.4:8092","Raft":"127.0.0.4:8093","Version":"1.0.0","Platform":"linux/amd64","Incarnation":"i","CSR":"PEM"}`
 
 // leading is a member that is always the leader.
-type leading struct{ *soloCluster }
+type leading struct{ silent }
 
+func (leading) Voters() []string            { return []string{"m1"} }
 func (leading) Leading() bool               { return true }
 func (leading) Leadership() <-chan struct{} { return nil }
 
@@ -392,9 +394,9 @@ func newMemberFor(t testing.TB, c model.Cluster, role string) *member {
 		}
 	})
 	m := &member{t: t, cluster: &soloCluster{loopback: loopback{}, store: s}, upgrader: newScript(), hosts: &fakeHosts{}, logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
-	m.jobs = &steered{Runner: jobs.New(jobs.Config{Store: s, Cluster: leading{m.cluster}, Self: model.Member{ID: "m1", Name: "n1", Boot: "b"},
+	m.jobs = &steered{Runner: jobs.New(jobs.Config{Node: m.node(),
 		Actions: map[string]jobs.Action{"work": m.doWork},
-		Carried: func(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }, Log: newQuiet()})}
+		Carried: func(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }})}
 	m.level.Set(slog.LevelDebug)
 	m.API = New(slog.New(slog.NewTextHandler(&locked{w: m.logged}, &slog.HandlerOptions{Level: m.level})))
 	m.basic = "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:secret"))
@@ -402,6 +404,12 @@ func newMemberFor(t testing.TB, c model.Cluster, role string) *member {
 		Cluster: c,
 		Admin:   model.User{Name: "admin", Password: secretHash, Role: role}})
 	return m
+}
+
+// node returns the member as the real parts of the upgrader see it.
+func (m *member) node() *node.Node {
+	return &node.Node{Self: model.Member{ID: "m1", Name: "n1", Boot: "b"}, Records: m.cluster.store, Store: m.cluster.store,
+		Cluster: leading{silent{soloCluster: m.cluster}}, Log: newQuiet()}
 }
 
 // doWork logs its start, and returns the result that the test sends.
@@ -457,11 +465,11 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 func (m *member) deps() Deps {
 	return Deps{
 		Self:  model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"},
-		Store: m.cluster.store, Keys: stage.NewKeys(stage.TrustConfig{Records: m.cluster.store}), Tail: sampleTail(),
+		Store: m.cluster.store, Keys: &stage.Keys{Node: m.node()}, Tail: sampleTail(),
 		Process: process{}, Cluster: m.cluster, Upgrader: oneService{}, Restarts: failedRestart{}, Hosts: m.hosts, Jobs: m.jobs,
 		Status: m.upgrader, Control: m.upgrader, Uploads: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader,
 		Backups: backupScript{m.upgrader}, Migrations: m.upgrader,
-		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
+		Notifier: notifier{&notify.Sender{Node: m.node()}},
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader"
+	"github.com/theseusd/theseus/upgrader/node"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -33,7 +34,7 @@ var errPassedRules = errors.New("past the rules")
 
 // silent is a cluster whose members answer nothing.
 type silent struct {
-	upgrader.Cluster
+	node.Cluster
 	soloCluster *soloCluster
 }
 

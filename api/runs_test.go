@@ -9,14 +9,12 @@ import (
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
+	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// quiet is a cluster whose members agree, and pass every check that the records allow.
-type quiet struct{ ledger.Proposer }
-
-func (quiet) Differ() map[string]string { return nil }
-func (quiet) Voters() []string          { return []string{"m1"} }
+// quiet passes every check that the records allow.
+type quiet struct{}
 
 func (quiet) Obstacles(_ context.Context, p ledger.Picture, o control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
 	options, found := control.CheckAgainstRecords(p, nil, o)
@@ -26,9 +24,8 @@ func (quiet) Obstacles(_ context.Context, p ledger.Picture, o control.StartReque
 // memberWithRuns has the real reader and control, with the patch u1 and the later reboot u2.
 func memberWithRuns(t *testing.T) *member {
 	m := newMemberFor(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level}, "admin")
-	c := control.New(control.Config{Records: m.cluster.store, Cluster: quiet{m.cluster}, Checker: quiet{},
-		Deleted: func(context.Context) error { return nil }})
-	reader := control.NewStatus(control.StatusConfig{Records: m.cluster.store, Cluster: m.cluster, Comparer: quiet{}, Actions: c.Actions})
+	c := &control.Service{Node: m.node(), Checker: quiet{}, Deleted: func(context.Context) error { return nil }}
+	reader := &control.Status{Node: m.node(), Comparer: &drive.Comparer{}}
 	d := m.deps()
 	d.Status, d.Control = reader, c
 	m.SetReady(d)
