@@ -20,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
-var updateFixtures = flag.Bool("fixtures", false, "have TestRelease_ColdSwapAndRestore write the records and the backup of each release to testdata")
+var updateFixtures = flag.Bool("fixtures", false, "have TestRelease_ColdSwapAndRestore and TestRelease_SavedCluster write the data of each release to testdata")
 
 func fixture(r released.Release, name string) string {
 	return filepath.Join("testdata", "released", r.Name(), name)

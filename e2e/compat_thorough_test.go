@@ -14,7 +14,6 @@ var testedReleases = slices.Concat(released.All, levelsBetween)
 // between two releases.
 var levelsBetween = []released.Release{
 	{Commit: "ddea2a664ae935c1c3a8eba6c7d6f0640944079a", Level: 4},
-	{Commit: "6bea7d246415cd469694bc4fea8e6b5f226e4c4b", Level: 5},
 }
 
 const scenarioShuffles = 100

@@ -42,9 +42,8 @@ type Cluster struct {
 	cli     string
 }
 
-// Start starts the first member and joins the others by token. On error it also returns the partial cluster,
-// so that its logs can be read; the caller must still Stop it.
-func Start(ctx context.Context, p Plan) (*Cluster, error) {
+// Install installs the members, and starts none. On error it also returns the partial cluster.
+func Install(p Plan) (*Cluster, error) {
 	c := &Cluster{cli: filepath.Join(p.Bin, "theseus")}
 	if p.Size == 0 {
 		p.Size = 3
@@ -55,6 +54,16 @@ func Start(ctx context.Context, p Plan) (*Cluster, error) {
 			return c, err
 		}
 		c.Members = append(c.Members, m)
+	}
+	return c, nil
+}
+
+// Start starts the first member and joins the others by token. On error it also returns the partial cluster,
+// so that its logs can be read; the caller must still Stop it.
+func Start(ctx context.Context, p Plan) (*Cluster, error) {
+	c, err := Install(p)
+	if err != nil {
+		return c, err
 	}
 	if err := c.bootstrap(ctx, c.Members[0]); err != nil {
 		return c, fmt.Errorf("start the first member: %w", err)
@@ -94,6 +103,11 @@ func (c *Cluster) bootstrap(ctx context.Context, m *Member) error {
 	if err := m.AwaitReady(ctx); err != nil {
 		return err
 	}
+	return c.Enter(ctx, m)
+}
+
+// Enter trusts the CA of the first member, m, and logs in.
+func (c *Cluster) Enter(ctx context.Context, m *Member) error {
 	c.CAFile = filepath.Join(m.Data(), "tls", "ca.pem")
 	var err error
 	if c.CA, err = Trust(c.CAFile); err != nil {
