@@ -209,37 +209,6 @@ func TestNextCA_KeptAfterVoterRemoval(t *testing.T) {
 	must(t, n.RetireCA(h.ctx()))
 }
 
-func TestCA_RotatedAfterLevelUpgrade(t *testing.T) {
-	t.Parallel()
-	h := newClusterAt(t, fsm.FirstLevel, 3)
-	before := h.members[0].trusted()
-	record, err := consensus.Record(h.members[0].store)
-	must(t, err)
-
-	a, err := h.members[0].node.Propose(h.ctx(), fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Before: fsm.FirstLevel, Level: fsm.Level}))
-	must(t, errors.Join(err, a.Err()))
-
-	eventually(t, "the CA key is deleted from the cluster record", func() error {
-		if c, err := consensus.Record(h.members[0].store); err != nil || c.CAKey != nil {
-			return fmt.Errorf("the key is still there (error %v)", err)
-		}
-		return nil
-	})
-	after := h.awaitNext()
-	h.awaitTrust(true, before)
-	h.awaitTrust(true, after)
-	if key, err := h.members[1].node.openCAKey(*h.cas().Next); err != nil || bytes.Equal(key, record.CAKey) {
-		t.Errorf("the new CA reuses the old key (error %v)", err)
-	}
-	h.join("n4")
-	must(t, h.members[0].node.RetireCA(h.ctx()))
-	h.awaitTrust(false, before)
-	h.awaitTrust(true, after)
-	h.members[1].stop()
-	h.members[1].start(Config{})
-	h.sameRecords()
-}
-
 // A member gets no certificate for another member's name. Otherwise an observer could impersonate any
 // member's API.
 func TestCertify_RefusesOtherMembersName(t *testing.T) {

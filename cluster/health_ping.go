@@ -118,6 +118,15 @@ func (n *Node) pingEach(ctx context.Context, servers []consensus.Server, within 
 	return pongs
 }
 
+// Levels returns, by ID, the highest protocol level that each answering member reads.
+func (n *Node) Levels(ctx context.Context) map[string]int {
+	levels := map[string]int{}
+	for id, p := range n.pingAll(ctx, busyLimit) {
+		levels[id] = p.Level
+	}
+	return levels
+}
+
 // alive returns the IDs of the members that answer, allowing time for busy ones.
 func (n *Node) alive(ctx context.Context) (ids []string) {
 	return slices.Collect(maps.Keys(n.pingAll(ctx, busyLimit)))

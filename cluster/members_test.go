@@ -405,7 +405,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 		if err != nil || refused != nil || answer.Level != fsm.Level {
 			t.Errorf("Enrol returned %+v: %v, %v", answer, err, refused)
 		}
-		answer.Level = fsm.FirstLevel - 1
+		answer.Level = fsm.OldestLevel - 1
 		json.NewEncoder(w).Encode(answer)
 	}))
 	earlier.TLS = &tls.Config{GetCertificate: through.keys.ServerCertificate}
@@ -415,7 +415,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 
 	err = h.add("n2").tryOpen(Config{Join: &pki.Invitation{URL: earlier.URL, Token: token}})
 
-	if err == nil || !strings.Contains(err.Error(), "older than the first release") {
+	if err == nil || !strings.Contains(err.Error(), "the cluster is older than release 1.7") {
 		t.Errorf("got %v, want an error about the protocol level", err)
 	}
 	if n := len(through.node.Voters()); n != 1 {

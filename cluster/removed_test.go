@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // rejoinAttempts returns ways to restart a removed member from its data directory. An error means that the
@@ -90,27 +89,6 @@ func TestRemovedMember_CannotRejoin(t *testing.T) {
 	if n := len(h.leader().node.Voters()); n != 3 {
 		t.Errorf("got %d voters after a fresh join, want 3", n)
 	}
-}
-
-// A removed member must stay out even though the previous protocol level does not record removals.
-func TestRemove_BeforeProtocolLevelIsRaised(t *testing.T) {
-	t.Parallel()
-	h := newClusterAt(t, fsm.FirstLevel, 3)
-	out := h.members[2]
-	h.sameRecords()
-	out.kill()
-	copied := out.copyDir()
-	must(t, h.members[0].node.Remove(h.ctx(), out.self.Name))
-	a, err := h.members[0].node.Propose(h.ctx(), fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Before: fsm.FirstLevel, Level: fsm.Level}))
-	must(t, errors.Join(err, a.Err()))
-	out.restoreDir(copied)
-
-	err = rejoinAttempts(h)["without its log"](out)
-
-	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "no join token was used for it") {
-		t.Errorf("got %v", err)
-	}
-	h.wantMembers("n1", "n2")
 }
 
 // A removal closes the member's Raft connections, over which it could otherwise pose as the leader.

@@ -83,10 +83,8 @@ func (c Config) enrol(ctx context.Context) ([]pki.JoinPeer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if answer.Level != 0 { // check compatibility before this member is added
-		if err := fsm.Released(answer.Level); err != nil {
-			return nil, fmt.Errorf("join %s: %w", c.Join.URL, err)
-		}
+	if err := fsm.Recent("the cluster", answer.Level); err != nil { // before this member is added
+		return nil, fmt.Errorf("join %s: %w", c.Join.URL, err)
 	}
 	if answer.Certificate == "" {
 		err = c.Keys.Trust(c.Self.ID, []byte(answer.CA))

@@ -130,19 +130,24 @@ func TestJoinToken_ExpiresWithCA(t *testing.T) {
 	h.join("n3")
 }
 
-// At the previous protocol level a token has no use limit, because members cannot read a use count.
-func TestJoinToken_NoUseLimitAtPreviousLevel(t *testing.T) {
+// Releases before 1.1 stored a join token among the login tokens, without a use limit.
+func TestJoinToken_OfEarlierRelease(t *testing.T) {
 	t.Parallel()
-	h := newClusterAt(t, fsm.FirstLevel, 2)
+	h := newCluster(t, 1)
 	n := h.members[0].node
-	if _, _, err := n.NewJoinToken(h.ctx(), 0, 1); model.KindOf(err) != model.Conflict {
-		t.Errorf("with a number of uses: %v", err)
+	token, expires, err := n.NewJoinToken(h.ctx(), 0, 1)
+	must(t, err)
+	_, secret, err := pki.SplitJoinToken(token)
+	must(t, err)
+	for _, c := range []fsm.Command{
+		fsm.New(fsm.OpInviteRevoke, fsm.InviteRevoke{Hash: pki.HashSecret(secret)}),
+		fsm.New(fsm.OpTokenPut, fsm.TokenPut{Token: model.Token{Hash: pki.HashSecret(secret), Join: true, Expires: expires.Format(time.RFC3339)}}),
+	} {
+		a, err := n.Propose(h.ctx(), c)
+		must(t, errors.Join(err, a.Err()))
 	}
-	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
-	must(t, err)
-	_, err = n.Propose(h.ctx(), fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Before: fsm.FirstLevel, Level: fsm.Level}))
-	must(t, err)
 	j := h.joinWith(token)
+	h.add("n2").open(Config{Join: &j})
 	h.add("n3").open(Config{Join: &j})
 	h.wantMembers("n1", "n2", "n3")
 }

@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -49,26 +51,49 @@ func (s shuffledScenario) Commands(_, _ uint64, each func(index uint64, data []b
 	return nil
 }
 
+// shuffles is the number of seeds whose digests are saved for each release.
+const shuffles = 100
+
+func shuffledCommands(t *testing.T, r released.Release, seed int) *replay.Commands {
+	return must[*replay.Commands](t)(replay.Since(shuffledScenario{r.Level, uint64(seed)}, 0, 0, 1<<30))
+}
+
 // At a release's protocol level, this build writes the same bytes as that release.
 func TestRelease_SameRecordsFromSameCommands(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r released.Release) {
-		theseusd, dir := filepath.Join(binaries(t, buildOf(r, "1.0.0")), "theseusd"), t.TempDir()
-		for seed := range uint64(scenarioShuffles) {
-			commands := must[*replay.Commands](t)(replay.Since(shuffledScenario{r.Level, seed}, 0, 0, 1<<30))
-			file := func(name string) string { return filepath.Join(dir, fmt.Sprint(name, seed)) }
-			check(t, commands.WriteFile(file("commands")))
-			check(t, must[*replay.Copy](t)(replay.New(file("theirs"))).Close())
-			ours := must[*replay.Copy](t)(replay.New(file("ours")))
-			want := must[replay.Replayed](t)(ours.Replay(commands))
-			check(t, ours.Close())
-
-			out := must[string](t)(lab.Output(testContext(t), dir, []string{"HOME=" + dir}, theseusd, "self-check", "--records", file("theirs"), "--commands", file("commands"),
-				"--", "--data-dir", dir, "--advertise", "127.0.0.1", "--listen", "127.0.0.1:1", "--raft-listen", "127.0.0.1:2"))
-			var report binary.SelfCheckReport
-			check(t, json.Unmarshal([]byte(out), &report))
-			if report.Digest != want.Digest || report.Replayed != commands.Count() {
-				t.Errorf("seed %d: %d commands give %s here; the release reports %s", seed, commands.Count(), want.Digest, out)
+	t.Parallel()
+	for _, r := range released.All {
+		t.Run(r.Name(), func(t *testing.T) {
+			file := fixture(r, "shuffled.digests")
+			if *updateFixtures {
+				check(t, os.WriteFile(file, []byte(digestsOfRelease(t, r)), 0o644))
 			}
+			for seed, want := range strings.Fields(string(must[[]byte](t)(os.ReadFile(file))))[:testedShuffles] {
+				ours := must[*replay.Copy](t)(replay.New(filepath.Join(t.TempDir(), "records")))
+				got := must[replay.Replayed](t)(ours.Replay(shuffledCommands(t, r, seed)))
+				check(t, ours.Close())
+				if got.Digest != want {
+					t.Errorf("seed %d gives %s here, and %s in the release", seed, got.Digest, want)
+				}
+			}
+		})
+	}
+}
+
+// digestsOfRelease returns a line for each seed, with the digest that the release's own daemon computes.
+func digestsOfRelease(t *testing.T, r released.Release) (lines string) {
+	theseusd := filepath.Join(binaries(t, buildOf(r, r.Version)), "theseusd")
+	for seed := range shuffles {
+		dir, commands := t.TempDir(), shuffledCommands(t, r, seed)
+		check(t, commands.WriteFile(filepath.Join(dir, "commands")))
+		check(t, must[*replay.Copy](t)(replay.New(filepath.Join(dir, "records"))).Close())
+		out := must[string](t)(lab.Output(testContext(t), dir, []string{"HOME=" + dir}, theseusd, "self-check", "--records", "records", "--commands", "commands",
+			"--", "--data-dir", dir, "--advertise", "127.0.0.1", "--listen", "127.0.0.1:0", "--raft-listen", "127.0.0.1:0"))
+		var report binary.SelfCheckReport
+		check(t, json.Unmarshal([]byte(out), &report))
+		if report.Replayed != commands.Count() {
+			t.Fatalf("seed %d: of %d commands, the release reports %s", seed, commands.Count(), out)
 		}
-	})
+		lines += report.Digest + "\n"
+	}
+	return lines
 }

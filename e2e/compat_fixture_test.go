@@ -20,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
 
-var updateFixtures = flag.Bool("fixtures", false, "have TestRelease_ColdSwapAndRestore and TestRelease_SavedCluster write the data of each release to testdata")
+var updateFixtures = flag.Bool("fixtures", false, "have the tests of releases compile them, and write their data to testdata")
 
 func fixture(r released.Release, name string) string {
 	return filepath.Join("testdata", "released", r.Name(), name)

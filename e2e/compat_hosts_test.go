@@ -15,11 +15,7 @@ import (
 // are replaced one by one, because a host's root helper may be older or newer than its member.
 func TestRelease_Hosts(t *testing.T) {
 	t.Parallel()
-	for _, r := range testedReleases {
-		if r.Level >= 8 {
-			t.Run(r.Name(), func(t *testing.T) { checkReleasedHosts(t, r) })
-		}
-	}
+	checkReleasedHosts(t, released.Newest())
 }
 
 // newReleasedHostLab returns hosts that a release has set up, with this build's programs at hand.
@@ -107,9 +103,6 @@ func checkReleasedHosts(t *testing.T, r released.Release) {
 		l.theseus(0, patchNow)
 		wantPatched(l, "1.3.0")
 	})
-	if r.Level < 9 {
-		return
-	}
 	l.step("undo from the files of the released helper", func(t *testing.T, l hostLab) {
 		l.on(oldHelper, "theseus host enable --undo")
 		l.publish(kvDeb(t, "1.3.1", "", ""))

@@ -2,8 +2,4 @@
 
 package e2e
 
-import "github.com/theseusd/theseus/e2e/released"
-
-var testedReleases = released.OldestAndNewest()
-
-const scenarioShuffles = 8
+const testedShuffles = 8

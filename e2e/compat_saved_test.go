@@ -3,6 +3,7 @@ package e2e
 import (
 	"archive/tar"
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,6 +19,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // A saved cluster holds the directories of three members of a release, each with its data and its configuration, and
@@ -137,7 +140,7 @@ func TestRelease_SavedCluster(t *testing.T) {
 
 func checkSavedCluster(t *testing.T, r released.Release) {
 	ctx := testContext(t)
-	s := unpackSaved(t, r, lab.Build{Version: strings.TrimSuffix(r.Version, "0") + "3"})
+	s := unpackSaved(t, r, afterReleases)
 	for _, m := range s.Members {
 		if bytes.Contains(must[[]byte](t)(os.ReadFile(recordPaths(t, m)[0])), []byte(unappliedProfile)) {
 			t.Fatalf("%s has applied its whole log", m.Name)
@@ -146,10 +149,51 @@ func checkSavedCluster(t *testing.T, r released.Release) {
 	}
 	s.logIn(t)
 	s.wantWhole(t)
-	was, now := s.facts.Status, must[lab.Status](t)(s.UpToDate(ctx, s.Members[0]))
+	was := s.facts.Status
+	wantWords(t, must[string](t)(lab.Output(ctx, s.dir, nil, cli(t), "package", "verify", savedPackage, "--trusted-key", savedKey+".pub")), was.To)
+	if r.Level < fsm.OldestLevel {
+		s.wantConverted(t, r)
+		return
+	}
+	now := must[lab.Status](t)(s.UpToDate(ctx, s.Members[0]))
 	if now.Status != was.Status || now.To != was.To || now.Completed {
 		t.Errorf("the upgrade was %+v, and is %+v", was, now)
 	}
 	wantWords(t, strings.Join(now.Transcript, "\n"), was.Transcript...)
-	wantWords(t, must[string](t)(lab.Output(ctx, s.dir, nil, cli(t), "package", "verify", savedPackage, "--trusted-key", savedKey+".pub")), was.To)
+}
+
+// A new cluster takes the backup that each release has made of its saved cluster.
+func TestRelease_Restore(t *testing.T) {
+	t.Parallel()
+	for _, r := range released.All {
+		t.Run(r.Name(), func(t *testing.T) { checkRestore(t, r) })
+	}
+}
+
+func checkRestore(t *testing.T, r released.Release) {
+	ctx, s := testContext(t), unpackSaved(t, r, afterReleases)
+	backup := must[[]string](t)(filepath.Glob(filepath.Join(s.Members[0].Data(), "backups", "manual-*")))[0]
+	fresh := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 2, binaries(t, afterReleases) })
+	follower := followers(t, fresh)[0]
+	_, err := fresh.CLI(ctx, follower, "backup", "restore", "--yes", backup)
+	if r.Level == 3 {
+		if err == nil || !strings.Contains(err.Error(), "send the backup to the leader") {
+			t.Fatalf("a follower was given a profile that it cannot forward: %v", err)
+		}
+		_, err = fresh.CLI(ctx, leaderOf(t, fresh, follower), "backup", "restore", "--yes", backup)
+	}
+	check(t, err)
+	fresh.Auth = "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:"+must[string](t)(s.Members[0].Password())))
+	var token struct{ Token string }
+	check(t, lab.Until(ctx, "the follower to have the restored users", func() (bool, error) {
+		err := fresh.Get(ctx, follower, "/api/v3/users/admin/token", &token)
+		return err == nil, err
+	}))
+	fresh.Token, fresh.Auth = token.Token, "Bearer "+token.Token
+	restored := storedIn(t, fresh, follower)
+	stored{records: s.facts.Records}.sameRecords(t, "after the restore", restored)
+	was, is := s.facts.Lists[historyList], restored.lists[historyList]
+	if completed := was[len(was)-1]; !slices.Contains(is, completed) {
+		t.Errorf("the history was %v, and is %v after the restore", was, is)
+	}
 }

@@ -56,7 +56,7 @@ func saveCluster(t *testing.T, r released.Release) {
 
 	populate(t, c, r)
 	stage("1")
-	runWith(t, c, r, false)
+	runWith(t, c, false)
 	must[lab.Answer](t)(c.Unstage(ctx, m))
 	stage("2")
 	open := openStates[r.Level%len(openStates)]

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -24,18 +23,6 @@ var (
 	nextBuild = lab.Build{Version: "1.2.0"}
 )
 
-// forEachRelease runs a test for the oldest and the newest release. `make thorough` adds the other
-// releases, and the commits of the protocol levels between them.
-func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
-	t.Parallel()
-	for _, r := range testedReleases {
-		t.Run(r.Name(), func(t *testing.T) {
-			t.Parallel()
-			test(t, r)
-		})
-	}
-}
-
 func buildOf(r released.Release, version string) lab.Build {
 	return lab.Build{Version: version, Commit: r.Commit}
 }
@@ -51,13 +38,12 @@ func compressedArchive(t *testing.T, b lab.Build) (path string) {
 }
 
 // runWith starts the staged upgrade with the CLI of the release, and waits for its end.
-func runWith(t *testing.T, c *lab.Cluster, r released.Release, hold bool) lab.Status {
+func runWith(t *testing.T, c *lab.Cluster, hold bool) lab.Status {
 	t.Helper()
 	args := []string{"system", "upgrade", "start", "--probation", "0s"}
-	switch {
-	case hold:
+	if hold {
 		args = append(args, "--hold")
-	case r.Level >= 4:
+	} else {
 		args = append(args, "--soak", "0s")
 	}
 	must[string](t)(c.CLI(testContext(t), c.Members[0], args...))
@@ -107,78 +93,78 @@ func useCLI(t *testing.T, c *lab.Cluster) {
 	must[string](t)(c.CLI(testContext(t), c.Members[1], "profiles", "destroy", "made-by-old-cli"))
 }
 
-// Three members of a release are upgraded to this build, rolled back, upgraded again, and then upgraded to
+// Three members of the newest release are upgraded to this build, rolled back, upgraded again, and then upgraded to
 // the next version, all under load. The old members run the upgrade, so they must be able to read everything
 // that this build writes.
 func TestRelease_RollingUpgrade(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r released.Release) {
-		old := buildOf(r, "1.0.0")
-		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, old), setcap(caps) })
-		ctx, m := testContext(t), c.Members[0]
-		populate(t, c, r)
-		this, next := compressedArchive(t, thisBuild), archive(t, nextBuild)
-		token := moved(t, c, old)
-		had, members, able := storedIn(t, c, m), configuration(t, c), capabilities(t, &lab.Cluster{Members: c.Members[:3]})
-		// The audit trail keeps a limited number of lines about profiles, and the load may evict the earlier
-		// ones.
-		had.lists[auditList] = slices.DeleteFunc(had.lists[auditList], func(line string) bool { return strings.Contains(line, "profile ") })
-		before := must[lab.Snapshot](t)(c.Look(ctx))
-		load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
-		watch := c.Watch(ctx)
+	t.Parallel()
+	r := released.Newest()
+	old := buildOf(r, "1.0.0")
+	c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, old), setcap(caps) })
+	ctx, m := testContext(t), c.Members[0]
+	populate(t, c, r)
+	this, next := compressedArchive(t, thisBuild), archive(t, nextBuild)
+	token := moved(t, c, old)
+	had, members, able := storedIn(t, c, m), configuration(t, c), capabilities(t, &lab.Cluster{Members: c.Members[:3]})
+	// The audit trail keeps a limited number of lines about profiles, and the load may evict the earlier
+	// ones.
+	had.lists[auditList] = slices.DeleteFunc(had.lists[auditList], func(line string) bool { return strings.Contains(line, "profile ") })
+	before := must[lab.Snapshot](t)(c.Look(ctx))
+	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
+	watch := c.Watch(ctx)
 
-		must[string](t)(c.CLI(ctx, m, "system", "upgrade", "stage", this))
-		if s := runWith(t, c, r, true); !s.Proof.WayBack {
-			t.Errorf("the rollback is not proven: %+v", s)
-		}
-		runs(t, c, before, thisBuild, samePID)
-		check(t, c.CreateProfile(ctx, m, "kept-by-this-build"))
-		held := storedIn(t, c, m)
-		had.records["profiles/kept-by-this-build"] = held.records["profiles/kept-by-this-build"]
-		had.keptBy(t, "before the completion", c, c.Members[1])
+	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "stage", this))
+	if s := runWith(t, c, true); !s.Proof.WayBack {
+		t.Errorf("the rollback is not proven: %+v", s)
+	}
+	runs(t, c, before, thisBuild, samePID)
+	check(t, c.CreateProfile(ctx, m, "kept-by-this-build"))
+	held := storedIn(t, c, m)
+	had.records["profiles/kept-by-this-build"] = held.records["profiles/kept-by-this-build"]
+	had.keptBy(t, "before the completion", c, c.Members[1])
 
-		must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback"))
-		if s := until(t, c, m, "the rollback to end", func(s lab.Status) bool { return s.Back != "" }); s.Back != model.BackDone {
-			t.Fatalf("the rollback ended %+v", s)
-		}
-		runs(t, c, before, old, samePID)
-		had.keptBy(t, "after the rollback", c, c.Members[2])
+	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback"))
+	if s := until(t, c, m, "the rollback to end", func(s lab.Status) bool { return s.Back != "" }); s.Back != model.BackDone {
+		t.Fatalf("the rollback ended %+v", s)
+	}
+	runs(t, c, before, old, samePID)
+	had.keptBy(t, "after the rollback", c, c.Members[2])
 
-		runWith(t, c, r, false)
-		awaitFeatures(t, c)
-		for _, m := range c.Members[:3] {
-			had.keptBy(t, "after the completion", c, m)
-		}
-		useCLI(t, c)
-		byOld := load.Tallies()
-		served(t, byOld, 2*len(c.Members))
+	runWith(t, c, false)
+	awaitFeatures(t, c)
+	for _, m := range c.Members[:3] {
+		had.keptBy(t, "after the completion", c, m)
+	}
+	useCLI(t, c)
+	byOld := load.Tallies()
+	served(t, byOld, 2*len(c.Members))
 
-		check(t, c.Staged(ctx, m, next))
-		check(t, c.Run(ctx, m, `{"probation":"0s"}`))
-		if s := followed(t, c); !s.Completed {
-			t.Fatalf("the next upgrade ended %+v", s)
-		}
-		all := load.Stop()
-		if all.Failed() > byOld.Failed() {
-			t.Errorf("requests failed in the upgrade that this build ran: %v", all.Failures())
-		}
-		check(t, load.Lost(ctx, m))
-		t.Logf("%d of %d requests failed", all.Failed(), all.Requests())
-		if _, two := watch.Stop(); len(two) != 0 {
-			t.Errorf("two members were out at once: %v", two)
-		}
-		runs(t, c, before, nextBuild, samePID)
-		if diff := cmp.Diff(members, configuration(t, c)); diff != "" {
-			t.Errorf("the membership has changed: %s", diff)
-		}
-		if diff := cmp.Diff(able, capabilities(t, &lab.Cluster{Members: c.Members[:3]})); diff != "" {
-			t.Errorf("the capabilities have changed: %s", diff)
-		}
+	check(t, c.Staged(ctx, m, next))
+	check(t, c.Run(ctx, m, `{"probation":"0s"}`))
+	if s := followed(t, c); !s.Completed {
+		t.Fatalf("the next upgrade ended %+v", s)
+	}
+	all := load.Stop()
+	if all.Failed() > byOld.Failed() {
+		t.Errorf("requests failed in the upgrade that this build ran: %v", all.Failures())
+	}
+	check(t, load.Lost(ctx, m))
+	t.Logf("%d of %d requests failed", all.Failed(), all.Requests())
+	if _, two := watch.Stop(); len(two) != 0 {
+		t.Errorf("two members were out at once: %v", two)
+	}
+	runs(t, c, before, nextBuild, samePID)
+	if diff := cmp.Diff(members, configuration(t, c)); diff != "" {
+		t.Errorf("the membership has changed: %s", diff)
+	}
+	if diff := cmp.Diff(able, capabilities(t, &lab.Cluster{Members: c.Members[:3]})); diff != "" {
+		t.Errorf("the capabilities have changed: %s", diff)
+	}
 
-		invited := furtherOf(t, &lab.Cluster{Members: append(c.Members, nil)}, nextBuild)
-		check(t, c.InviteWith(invited, token))
-		check(t, invited.Start())
-		check(t, c.AwaitVoter(ctx, invited))
-	})
+	invited := furtherOf(t, &lab.Cluster{Members: append(c.Members, nil)}, nextBuild)
+	check(t, c.InviteWith(invited, token))
+	check(t, invited.Start())
+	check(t, c.AwaitVoter(ctx, invited))
 }
 
 // swapAll stops all members, replaces their binaries by hand, and starts them again.
@@ -200,64 +186,39 @@ func swapAll(t *testing.T, c *lab.Cluster, b lab.Build) {
 	}
 }
 
-// This build can open a release's data directories, both with a package staged and with an upgrade that is
-// finished but not completed. The release's backup is restored into a new cluster.
-func TestRelease_ColdSwapAndRestore(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r released.Release) {
-		old, patch := buildOf(r, "1.0.0"), buildOf(r, "1.0.1")
-		c := newCluster(t, func(p *lab.Plan) { p.Bin = binaries(t, old) })
-		ctx, m := testContext(t), c.Members[0]
-		populate(t, c, r)
-		check(t, c.Staged(ctx, m, archive(t, patch)))
-		runWith(t, c, r, true)
-		had := storedIn(t, c, m)
-		writeFixtures(t, r, c, model.PhaseFinished, had.backup)
+// This build can open the newest release's data directories, both with a package staged and with an upgrade that is
+// finished but not completed.
+func TestRelease_ColdSwap(t *testing.T) {
+	t.Parallel()
+	r := released.Newest()
+	old, patch := buildOf(r, "1.0.0"), buildOf(r, "1.0.1")
+	c := newCluster(t, func(p *lab.Plan) { p.Bin = binaries(t, old) })
+	ctx, m := testContext(t), c.Members[0]
+	populate(t, c, r)
+	check(t, c.Staged(ctx, m, archive(t, patch)))
+	runWith(t, c, true)
+	had := storedIn(t, c, m)
+	writeFixtures(t, r, c, model.PhaseFinished, had.backup)
 
-		swapAll(t, c, thisBuild)
-		had.keptBy(t, "with a finished upgrade", c, m)
-		if s := must[lab.Status](t)(c.Status(ctx, m)); s.Status != "finished" || s.Completed || s.To != patch.Version {
-			t.Errorf("the finished upgrade is now %+v", s)
-		}
+	swapAll(t, c, thisBuild)
+	had.keptBy(t, "with a finished upgrade", c, m)
+	if s := must[lab.Status](t)(c.Status(ctx, m)); s.Status != "finished" || s.Completed || s.To != patch.Version {
+		t.Errorf("the finished upgrade is now %+v", s)
+	}
 
-		swapAll(t, c, patch)
-		must[string](t)(c.CLI(ctx, m, "system", "upgrade", "complete"))
-		a, err := c.Unstage(ctx, m)
-		answered(t, a, err, http.StatusOK)
-		check(t, c.Staged(ctx, m, archive(t, thisBuild)))
-		had = had.keptBy(t, "back in the release", c, m)
-		writeFixtures(t, r, c, model.PhaseStaged, had.backup)
+	swapAll(t, c, patch)
+	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "complete"))
+	a, err := c.Unstage(ctx, m)
+	answered(t, a, err, http.StatusOK)
+	check(t, c.Staged(ctx, m, archive(t, thisBuild)))
+	had = had.keptBy(t, "back in the release", c, m)
+	writeFixtures(t, r, c, model.PhaseStaged, had.backup)
 
-		swapAll(t, c, thisBuild)
-		had.keptBy(t, "with a staged package", c, c.Members[1])
-		runWith(t, c, r, false)
-		awaitFeatures(t, c)
-		had.keptBy(t, "after the completion", c, c.Members[2])
-		login := "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:"+must[string](t)(m.Password())))
-		check(t, c.Stop(ctx))
-
-		fresh := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 2, binaries(t, thisBuild) })
-		follower := followers(t, fresh)[0]
-		_, err = fresh.CLI(ctx, follower, "backup", "restore", "--yes", had.backup)
-		if r.Level == 3 {
-			if err == nil || !strings.Contains(err.Error(), "send the backup to the leader") {
-				t.Fatalf("a follower was given a profile that it cannot forward: %v", err)
-			}
-			_, err = fresh.CLI(ctx, leaderOf(t, fresh, follower), "backup", "restore", "--yes", had.backup)
-		}
-		check(t, err)
-		fresh.Auth = login
-		var token struct{ Token string }
-		check(t, lab.Until(ctx, "the follower to have the restored users", func() (bool, error) {
-			err := fresh.Get(ctx, follower, "/api/v3/users/admin/token", &token)
-			return err == nil, err
-		}))
-		fresh.Token, fresh.Auth = token.Token, "Bearer "+token.Token
-		restored := storedIn(t, fresh, follower)
-		had.sameRecords(t, "after the restore", restored)
-		if was, is := had.lists[historyList], restored.lists[historyList]; len(was) == 0 || !slices.Equal(was, is) {
-			t.Errorf("the history was %v, and is %v after the restore", was, is)
-		}
-	})
+	swapAll(t, c, thisBuild)
+	had.keptBy(t, "with a staged package", c, c.Members[1])
+	runWith(t, c, false)
+	awaitFeatures(t, c)
+	had.keptBy(t, "after the completion", c, c.Members[2])
 }
 
 // moved adds and removes members and moves leadership. It leaves one extra observer in c, and returns an
@@ -314,16 +275,4 @@ func served(t *testing.T, tallies lab.Tallies, times int) {
 			t.Errorf("more than cut off: %v", f)
 		}
 	}
-}
-
-// The upload goes to a member that runs an earlier release. That member cannot unpack chunks, so it must be
-// sent whole chunks.
-func TestRelease_StagingThroughOldMember(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r released.Release) {
-		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Size = binaries(t, buildOf(r, "1.0.0")), 2 })
-		ctx, old := testContext(t), c.Members[0]
-		swapAll(t, &lab.Cluster{Members: c.Members[1:], CA: c.CA, Auth: c.Auth}, v100)
-		must[string](t)(c.CLI(ctx, old, "system", "ha", "transfer", "n2"))
-		check(t, c.Staged(ctx, old, archive(t, thisBuild)))
-	})
 }

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -291,4 +292,12 @@ func wantWords(t *testing.T, text string, words ...string) {
 			t.Errorf("%q lacks %q", text, w)
 		}
 	}
+}
+
+// curl sends a request to n1, which must succeed.
+func (l hostLab) curl(path string, args ...string) json.RawMessage {
+	l.t.Helper()
+	line := append(l.Enter(), "curl", "-fsS", "--cacert", l.shared("ca.pem"), "-u", "admin:"+l.password, "--noproxy", "*")
+	line = append(append(line, args...), "https://"+l.Hosts[0].IP+":8092"+path)
+	return json.RawMessage(must[string](l.t)(lab.Output(testContext(l.t), "/", nil, line[0], line[1:]...)))
 }

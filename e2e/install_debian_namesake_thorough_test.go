@@ -5,12 +5,10 @@ package e2e
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/e2e/released"
 )
 
 // offerNamesake makes Debian's unrelated package named theseus the only one available to apt.
@@ -21,14 +19,10 @@ printf '%s\n' 'Origin: Debian' 'Label: Debian' 'Codename: bookworm' "Date: $(dat
 rm -f /etc/apt/sources.list.d/*; echo "deb [trusted=yes] copy:$PWD ./" > /etc/apt/sources.list
 apt-get update -o APT::Sandbox::User=root`
 
-// This source is built as 1.4.0, because the old deb has 1.3.0, and an upgrade cannot skip a minor version.
 func TestDeb_DebianPackageOfSameName(t *testing.T) {
 	t.Parallel()
-	dir, source := directoryOf(t, []string{"1.4.0"}), t.TempDir()
+	dir := directoryOf(t, []string{"1.4.0"})
 	check(t, os.Chmod(dir, 0o755))
-	check(t, released.Release{Commit: "c29b97f2"}.Extract(testContext(t), builder.Root(), source))
-	must[string](t)(lab.Output(t.Context(), source, nil, "make", "deb", "VERSION=1.3.0", "BIN=bin", "SOURCE_DATE_EPOCH=1790000000"))
-	check(t, lab.CopyFile(filepath.Join(source, "bin/release/theseus_1.3.0-1_amd64.deb"), filepath.Join(dir, "old.deb")))
 	must[string](t)(lab.Output(testContext(t), dir, os.Environ(), "sh", "-ec", "mkdir repo; cd repo; apt-get download theseus"))
 	m, err := lab.BootRoot(testContext(t), t.TempDir(), dir, debian(t, "unattended-upgrades", "clustalo", "muscle", "libgsl27"), true)
 	t.Cleanup(func() { check(t, m.Halt(context.Background())) })
@@ -47,19 +41,10 @@ func TestDeb_DebianPackageOfSameName(t *testing.T) {
 	)
 
 	o.types(offerNamesake)
-	wantVersion("apt-get install -y ./old.deb", "1.3.0-1")
+	wantVersion(install, "1:1.4.0-1")
 	o.types(`export HOME=$PWD; theseus setup --advertise 127.0.0.1 --trusted-key release.key.pub; systemctl enable --now theseus-service-helper.socket
-		cp /usr/bin/theseus .; theseus system upgrade theseus-1.4.0.zip --soak 0`)
+		cp /usr/bin/theseus .; cp -a /etc/theseus/config.yaml settings`)
 	ca := o.types("cat /var/lib/theseus/tls/ca.pem")
-	o.types("until " + status + " | grep 'apt upgrade. can replace'; do sleep 0.1; done; cp -a /etc/theseus/config.yaml settings")
-
-	wantVersion("unattended-upgrade", "3.")
-	o.types("until " + status + " | grep 'has replaced Theseus'; do sleep 0.1; done")
-	wantVersion(install, "1:1.4.0-1")
-
-	// Upgrading directly from the old deb works too.
-	o.types("apt-get install -y --allow-downgrades -o Dpkg::Options::=--force-confold ./old.deb")
-	wantVersion(install, "1:1.4.0-1")
 	for _, script := range []string{"apt upgrade -y", "apt full-upgrade -y", "apt install -y theseus", "unattended-upgrade"} {
 		wantVersion(script, "1:1.4.0-1")
 	}

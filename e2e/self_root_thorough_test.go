@@ -236,12 +236,11 @@ func (l releaseLab) cutPower(h *lab.Host, begin string) {
 	l.awaitRoot(h, "1.5.3")
 }
 
-// Members and helpers of release 1.5 accept what `make release` publishes for one platform. n1 has the deb, n2 the files of
+// Members and helpers of the newest release accept what `make release` publishes for one platform. n1 has the deb, n2 the files of
 // the tar.gz, and n3 the rpm.
-func TestSelfUpgrade_PlatformPackageFromRelease15(t *testing.T) {
+func TestSelfUpgrade_PlatformPackageFromRelease(t *testing.T) {
 	t.Parallel()
-	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Name() == "0858b57" })
-	old := must[string](t)(builder.Release(t.Context(), buildOf(released.All[i], "1.5.0"), key(t, "release"), runtime.GOARCH))
+	old := must[string](t)(builder.Release(t.Context(), buildOf(released.Newest(), "1.5.0"), key(t, "release"), runtime.GOARCH))
 	next := must[string](t)(builder.Release(t.Context(), lab.Build{Version: "1.6.0"}, key(t, "release"), runtime.GOARCH))
 	l := bootForReleases(t, 3)
 	n1, n3 := l.Hosts[0], l.Hosts[2]
@@ -258,30 +257,4 @@ cp $2/theseus* 1.6.0; cp $2/release/$3 1.6.0/theseus.zip`
 	}
 	l.wantDatabases(n1, n3, "1.6.0")
 	l.awaitNotes()
-}
-
-// The helper of 1.4 cannot replace itself.
-func TestSelfUpgrade_RootFromRelease14(t *testing.T) {
-	t.Parallel()
-	l := bootForReleases(t, 1)
-	n1 := l.Hosts[0]
-	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Name() == "e6e0764" })
-	old := binaries(t, lab.Build{Version: "1.4.0", Commit: released.All[i].Commit})
-	must[string](t)(lab.Output(testContext(t), l.Shared, nil, "cp", "-r", old, "1.4.0"))
-	l.setUp("", "/share/1.4.0/theseus")
-	l.on(n1, "theseus host enable --trusted-key /share/release.pub")
-	l.release("1.5.0", true)
-	l.upgrade("1.5.0", withoutSoak)
-	l.awaitNotes([]string{"n1: the root helper is 1.4.0 and the CLI /usr/local/bin/theseus is 1.4.0, not 1.5.0: run `"})
-	shown := l.cli("status")
-	t.Log(shown)
-	l.on(n1, "cd /share/1.5.0; "+strings.Split(unwrapped(shown), "`")[1])
-	l.awaitNotes()
-
-	t.Log("the next release needs no hand")
-	l.release("1.5.1", true)
-	// Only the test's mark tells the unit of 1.5.0 from that of 1.4.0.
-	l.on(n1, "sed -i 's/helper for adopted services$/helper of 1.5.0            /' /etc/systemd/system/theseus-service-helper.service")
-	l.upgrade("1.5.1", withoutSoak)
-	l.awaitRoot(n1, "1.5.1")
 }

@@ -13,9 +13,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// unjudging is release 1.6.0, the last one that upgrades a member without judging its settings.
-var unjudging = lab.Build{Version: "1.0.0", Commit: "bf08dfe3ec87c950ec6b876a26fa696a62b3151c"}
-
 // editable is a member whose configuration file names its data directory.
 type editable struct {
 	*lab.Cluster
@@ -106,28 +103,4 @@ func TestUpgrade_JudgesPendingEdit(t *testing.T) {
 	e.await("the rollback to wait", heldByEdit)
 	e.undoEdit()
 	e.await("the rollback to end", func(s lab.Status) bool { return s.Back == model.BackDone })
-}
-
-// The old release runs the upgrade, so the new build must defend itself.
-func TestRelease_EditedDataDir(t *testing.T) {
-	t.Parallel()
-	e := newEditable(t, unjudging)
-	ctx := testContext(t)
-	check(t, e.Staged(ctx, e.m, archive(t, thisBuild)))
-	e.edit()
-	check(t, e.Run(ctx, e.m, `{"probation":"0s"}`))
-	e.await("the trial run to fail", func(s lab.Status) bool { return s.Status == "failed" })
-	wantWords(t, e.says("status"), editedDataDir)
-
-	e.undoEdit()
-	e.editInTurn()
-	check(t, e.Run(ctx, e.m, `{"probation":"0s"}`))
-	e.await("the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
-	wantWords(t, e.says("status"), editedDataDir)
-
-	e.undoEdit()
-	check(t, lab.Until(ctx, "the issue to end", func() (bool, error) {
-		out, err := e.CLI(ctx, e.m, "info", "get")
-		return err == nil && !strings.Contains(out, editedDataDir), err
-	}))
 }

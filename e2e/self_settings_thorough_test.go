@@ -3,9 +3,6 @@
 package e2e
 
 import (
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -42,35 +39,6 @@ func TestWatcher_RevertKeepsDataDir(t *testing.T) {
 	wantWords(t, e.says("status"), "died 3 times", editedDataDir)
 }
 
-// Each of three members has another edit, made after its trial run: a data directory on the founder, one on a
-// member that has joined, and an address.
-func TestRelease_EditsInCluster(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, withEditable(t, unjudging))
-	ctx := testContext(t)
-	for _, m := range c.Members[:2] {
-		editable{c, t, m}.editInTurn()
-	}
-	n3 := c.Members[2]
-	onDrain(t, n3, "echo 'advertise: elsewhere.invalid' >> config.yaml")
-
-	if end := upgraded(t, c, thisBuild, quick); end.Status != "finished" {
-		t.Fatalf("the upgrade ended %+v", end)
-	}
-
-	status := editable{c, t, n3}.says("status")
-	wantWords(t, status, "n1: "+editedDataDir, "n2: "+editedDataDir, "n3: advertise has changed")
-	for _, m := range c.Members {
-		if _, err := os.Stat(filepath.Join(m.Dir, "elsewhere")); err == nil {
-			t.Errorf("%s has left its data", m.Name)
-		}
-	}
-	peers := must[[]model.Peer](t)(c.Peers(ctx, n3))
-	if slices.ContainsFunc(peers, func(p model.Peer) bool { return strings.Contains(p.ApiUrl, "elsewhere") }) {
-		t.Errorf("a member has moved: %+v", peers)
-	}
-}
-
 // A new process takes a cluster of one into another cluster if it finds a token. That of a turn must not.
 func TestUpgrade_ExitJoinsNoOtherCluster(t *testing.T) {
 	t.Parallel()
@@ -89,20 +57,6 @@ func TestUpgrade_ExitJoinsNoOtherCluster(t *testing.T) {
 		s, err := e.Status(ctx, e.m)
 		return s.Status == "finished", err
 	}))
-}
-
-// With --restart exit the new binary inherits nothing.
-func TestRelease_EditedDataDirWithExit(t *testing.T) {
-	t.Parallel()
-	e := newEditable(t, unjudging, "--restart", "exit")
-	ctx := testContext(t)
-	check(t, e.Staged(ctx, e.m, archive(t, thisBuild)))
-	e.editInTurn()
-	check(t, e.Run(ctx, e.m, `{"probation":"0s"}`))
-	e.supervise()
-
-	e.await("the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
-	wantWords(t, e.says("status"), editedDataDir)
 }
 
 // supervise starts the member once it has exited, as a supervisor would.

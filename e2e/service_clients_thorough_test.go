@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/e2e/released"
 	"github.com/theseusd/theseus/model/manifest"
 )
 
@@ -151,21 +150,5 @@ func TestClients_GaleraWrite(t *testing.T) {
 		if !slices.ContainsFunc(checks, writes) {
 			t.Errorf("with %s, the write is not %s: %s", setting, want, out)
 		}
-	}
-}
-
-// Release 1.5 has only the probes. This test shows that the builds pass those, and that they really serve no client.
-func TestClients_DeafBuildPassesProbes(t *testing.T) {
-	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Level == 10 })
-	for _, b := range deafBuilds {
-		t.Run(b.recipe, func(t *testing.T) {
-			l := b.boot(t, lab.Build{Version: v100.Version, Commit: released.All[i].Commit})
-			if b.recipe == "patroni" { // the only member does not become the leader again, which its undrain notices
-				wantWords(t, l.theseus(7, patchDeaf), "undrain failed")
-				return
-			}
-			l.theseus(0, patchDeaf)
-			l.setUp("! (" + b.client + ")")
-		})
 	}
 }

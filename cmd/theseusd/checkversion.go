@@ -28,7 +28,7 @@ func (d *daemon) checkBinaryVersion(context.Context) error {
 	if err != nil || open && a.NewImage == d.own.Image {
 		return err
 	}
-	if err := checkManualInstall(r.Cluster, version, d.own.Path); err != nil {
+	if err := checkManualInstall(r, version, d.own.Path); err != nil {
 		return err
 	}
 	if r.Level > fsm.Level {
@@ -38,12 +38,13 @@ func (d *daemon) checkBinaryVersion(context.Context) error {
 	return nil
 }
 
-// checkManualInstall checks the version of a binary installed outside an upgrade.
-func checkManualInstall(recorded, version, path string) error {
+// checkManualInstall checks the version of a binary installed outside an upgrade. On old data it may skip releases.
+func checkManualInstall(r fsm.Recorded, version, path string) error {
+	recorded := r.Cluster
 	if recorded == "" || recorded == version {
 		return nil
 	}
-	v := release.Decide(recorded, version, release.Options{Force: true}) // another build of the same version is fine
+	v := release.Decide(recorded, version, release.Options{Force: true, Installed: r.Old()}) // another build of the same version is fine
 	if v.Allowed {
 		return nil
 	}

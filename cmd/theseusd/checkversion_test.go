@@ -30,12 +30,21 @@ func TestVersionCheck_WhichBinariesMayStart(t *testing.T) {
 		{"1.0.0", "0.0.0-dev", "restore theseusd 1.0.0 at"},
 		{"0.0.0-dev", "1.4.0", ""},
 	} {
-		err := checkManualInstall(one.recorded, one.version, "/bin/theseusd")
+		err := checkManualInstall(fsm.Recorded{Cluster: one.recorded, Level: fsm.OldestLevel}, one.version, "/bin/theseusd")
 		switch {
 		case one.refusal == "" && err != nil:
 			t.Errorf("%s on %s is refused: %v", one.version, one.recorded, err)
 		case one.refusal != "" && (err == nil || !strings.Contains(err.Error(), one.refusal) || !strings.Contains(err.Error(), "/bin/theseusd")):
 			t.Errorf("%s on %s: error %v lacks %q or the path", one.version, one.recorded, err, one.refusal)
+		}
+	}
+}
+
+func TestVersionCheck_OldDataMaySkipReleases(t *testing.T) {
+	old := fsm.Recorded{Cluster: "1.2.0", Level: fsm.OldestLevel - 1}
+	for version, may := range map[string]bool{"1.8.0": true, "3.1.0": true, "1.1.0": false, "0.0.0-dev": false} {
+		if err := checkManualInstall(old, version, "/bin/theseusd"); (err == nil) != may {
+			t.Errorf("%s: %v", version, err)
 		}
 	}
 }

@@ -110,7 +110,8 @@ func (d *daemon) open(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{
-		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openStore, d.recordPredecessor, d.checkBinaryVersion, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
+		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.keepOldData, d.openTraces, d.openStore, d.recordPredecessor,
+		d.checkBinaryVersion, d.openCluster, d.raiseOldData, d.claim, d.openUpgrader, d.openJobs,
 	} {
 		if err := step(ctx); err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 )
@@ -148,9 +149,9 @@ func (t trialCopy) try(r *binary.SelfCheckReport) error {
 		if err := t.replay(c, r); err != nil {
 			return err
 		}
-		return c.Check()
+		return checkRecords(c)
 	}
-	if err := c.Check(); err != nil {
+	if err := checkRecords(c); err != nil {
 		return err
 	}
 	if err := c.Try(); err != nil {
@@ -158,6 +159,18 @@ func (t trialCopy) try(r *binary.SelfCheckReport) error {
 	}
 	r.Digest, err = c.Digest()
 	return err
+}
+
+// checkRecords reads every record. It refuses a rolling upgrade from a release that this build does not work with.
+func checkRecords(c *replay.Copy) error {
+	if err := c.Check(); err != nil {
+		return err
+	}
+	r, err := fsm.Find(c, (*fsm.View).Recorded, "")
+	if err != nil || r.Cluster == "" {
+		return err
+	}
+	return fsm.Recent("the cluster", r.Level)
 }
 
 func (t trialCopy) replay(c *replay.Copy, r *binary.SelfCheckReport) error {

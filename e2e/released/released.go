@@ -1,5 +1,5 @@
-// Package released lists the released commits. The compatibility tests
-// run once for each of them; CONTRIBUTING.md says how to add one.
+// Package released lists the released commits. The compatibility tests open the saved data of each, and compile only
+// the newest; CONTRIBUTING.md says how to add one.
 package released
 
 // Release is a commit whose stored data every later build must open.
@@ -27,6 +27,3 @@ var All = []Release{
 
 // Newest returns the release whose documented interfaces this build must keep. It has kept those of the earlier ones.
 func Newest() Release { return All[len(All)-1] }
-
-// OldestAndNewest returns the releases that `make test-all` compiles. `make thorough` compiles all.
-func OldestAndNewest() []Release { return []Release{All[0], Newest()} }

@@ -36,6 +36,9 @@ type Options struct {
 	Again     bool // the run continues a failed one
 	Force     bool // the operator insists on a rebuilt package of the same version
 
+	// Installed means that the target takes over by hand, with all members stopped, so it needs no release between.
+	Installed bool
+
 	// Lowest is the minimum starting version that the package requires, or "". Skips are the release lines,
 	// such as 3.3, from which the package allows an upgrade that the rules would refuse.
 	Lowest string
@@ -109,6 +112,9 @@ func decide(a, b point, o Options) Verdict {
 		return v
 	}
 	v := table(a, b, o)
+	if !v.Allowed && o.Installed {
+		return allow(Exception, "%s → %s skips versions, and is installed already", a, b)
+	}
 	if !v.Allowed && slices.Contains(o.Skips, fmt.Sprintf("%d.%d", a.Major(), a.Minor())) {
 		v = allow(Exception, "%s → %s skips versions, which the package allows for upgrades from %s", a, b, line(a.Major(), a.Minor()))
 		v.Warn = warning(a, b, o)

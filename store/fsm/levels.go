@@ -25,6 +25,19 @@ func Released(level int) error {
 	return model.Problemf(model.Refused, "the data is at protocol level %d, from a development build older than the first release (level %d): keep it, run it with that build, complete an upgrade to a release of level %[2]d, and try again", level, FirstLevel)
 }
 
+// OldestLevel is the lowest protocol level at which this build serves, and of a member that it works with: that of the
+// release before. Older data is raised at the start; see self.Raiser.
+const OldestLevel = DataLevel
+
+// Recent returns an error if a cluster or a member, which what names, is below OldestLevel.
+func Recent(what string, level int) error {
+	if level >= OldestLevel {
+		return nil
+	}
+	return model.Problemf(model.Refused, "%s is older than release 1.7: complete an upgrade to 1.7 first, "+
+		"or stop all members and then start this theseusd on each (docs/older-releases.md)", what)
+}
+
 // behaviour selects what Apply does where levels differ. The zero value is level 3.
 type behaviour struct {
 	// From level 4.

@@ -231,7 +231,11 @@ type Recorded struct {
 	Cluster string // the cluster version; "" without a cluster record
 	Level   int    // the protocol level
 	Image   string // the member's last reported image, or ""
+	Boot    string // the process that has reported it
 }
+
+// Old reports whether the records are those of a cluster below OldestLevel.
+func (r Recorded) Old() bool { return r.Cluster != "" && r.Level < OldestLevel }
 
 // Recorded reads the few fields that decide whether a binary may serve these records. It ignores unknown
 // fields, so that an old binary can report that it is too old instead of failing to decode them.
@@ -248,9 +252,10 @@ func (v *View) Recorded(member string) (r Recorded, err error) {
 	}
 	var m struct {
 		Image string `json:"image"`
+		Boot  string `json:"boot"`
 	}
 	err = glimpse(v.tx, bucketMembers, []byte(member), &m)
-	return Recorded{Cluster: cluster.Version, Level: cluster.Level, Image: m.Image}, err
+	return Recorded{Cluster: cluster.Version, Level: cluster.Level, Image: m.Image, Boot: m.Boot}, err
 }
 
 func glimpse(tx *bolt.Tx, bucket, key []byte, into any) error {

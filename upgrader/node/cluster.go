@@ -33,6 +33,8 @@ type Cluster interface {
 	Favor(members []string)
 	// Peers asks every member whether it works, within a few seconds.
 	Peers(ctx context.Context) ([]model.Peer, error)
+	// Levels returns, by ID, the highest protocol level that each answering member reads.
+	Levels(context.Context) map[string]int
 	// Removed reports whether this member has learned of its removal. Its records then stay as they were.
 	Removed() bool
 	// Unable returns, by ID, the members that cannot work, each with reason and remedy.

@@ -17,6 +17,8 @@ import (
 // The code in convert*.go runs after an upgrade is completed, when no member can be rolled back any more.
 // It raises the protocol level and converts Theseus's own records in batches. The decisions are in
 // convert_table.go, and the conversions are listed in store/fsm. For user data, see package migrate.
+//
+// A Raiser does the same at the start, for data that is too old for the engine.
 
 // batch is the number of records converted per command.
 const batch = 500

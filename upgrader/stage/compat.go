@@ -31,20 +31,26 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 		return nil
 	}
 	var reasons []string
-	ahead := 0
 	for _, m := range p.Members {
-		if a.RunsOn(m) {
-			ahead++
-		}
 		if err := checkMember(p, m, a); err != nil {
 			reasons = append(reasons, m.Name+": "+err.Error())
 		}
 	}
-	if ahead == len(p.Members) && p.Cluster.Version == a.Version && !bringsLacking(p, a) {
+	if runsEverywhere(p, a) && p.Cluster.Version == a.Version && !bringsLacking(p, a) {
 		reasons = append(reasons, "every member runs this build of "+a.Version+" already")
 	}
 	natural.Sort(reasons)
 	return reasons
+}
+
+// runsEverywhere reports whether every member runs the package's build.
+func runsEverywhere(p ledger.Picture, a model.Archive) bool {
+	for _, m := range p.Members {
+		if !a.RunsOn(m) {
+			return false
+		}
+	}
+	return true
 }
 
 // checkMember returns an error if a member may not be upgraded to this package. For a member that was
@@ -73,7 +79,9 @@ func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 			return nil // the cluster's own package restores the member's original binary
 		}
 	}
-	if v := release.Decide(from, a.Version, VersionRules(a)); !v.Allowed {
+	rules := VersionRules(a)
+	rules.Installed = runsEverywhere(p, a) // as after old data was converted, which leaves the cluster version behind
+	if v := release.Decide(from, a.Version, rules); !v.Allowed {
 		return errors.New(ahead + v.Reason)
 	}
 	return nil

@@ -38,6 +38,7 @@ func TestRefusals_SameVersion(t *testing.T) {
 		{"one tries a rebuilt package", clusterOf("1.1.0", other, other, official), false, "same version from another build"},
 		{"none was replaced", clusterOf("1.1.0", official, official, official), true, "every member runs this build"},
 		{"one is ahead by two versions", clusterOf("0.9.0", before, before, other), false, "same version from another build"},
+		{"one runs it, two versions ahead", clusterOf("0.9.0", before, before, official), false, "n3: it runs this build already, but"},
 		{"one is above it", clusterOf("1.1.0", official, official, build{"1.1.7", "sha256:later"}), true, "n3: 1.1.7"},
 	} {
 		a := sample.Rollout().Archive
@@ -57,7 +58,7 @@ func TestVersionRules_CannotBeBypassed(t *testing.T) {
 	}{
 		{"a label on the image that runs", "1.0.0", "1.0.0", sample.NewImage, "9.9.9", "", "which is version 1.0.0, not 9.9.9"},
 		{"ahead by what the table allows", "1.0.0", "1.1.0", sample.NewImage, "1.1.0", "", ""},
-		{"ahead by two minor versions", "1.0.0", "1.2.0", sample.NewImage, "1.2.0", "", "upgrade to 1.1.x first"},
+		{"all are ahead by two minor versions", "1.0.0", "1.2.0", sample.NewImage, "1.2.0", "", ""}, // only old data lets a member start so
 		{"ahead past a barrier", "1.0.0", "1.1.0", sample.NewImage, "1.1.0", "1.0.5", "1.0.5"},
 		{"ahead, and the label is below the cluster", "1.2.0", "1.1.0", sample.NewImage, "1.1.0", "", "1.2.0"},
 		{"member and cluster already upgraded", "1.1.0", "1.1.0", sample.NewImage, "1.1.0", "", "already"},
