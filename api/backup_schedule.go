@@ -25,23 +25,16 @@ func (a *API) putBackupSchedule(h http.Header, r *http.Request) (int, any, error
 	if err != nil {
 		return 0, nil, model.Problemf(model.Malformed, "%v", err).About("backups", "schedule")
 	}
-	if err := a.writeBackupSchedule(r, fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: schedule, By: rest.User(r)}); err != nil {
+	if err := a.access.Write(r, fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: schedule, By: rest.User(r)}); err != nil {
 		return 0, nil, err
 	}
 	return a.getBackupSchedule(h, r)
 }
 
 func (a *API) deleteBackupSchedule(_ http.Header, r *http.Request) (int, any, error) {
-	err := a.writeBackupSchedule(r, fsm.OpBackupUnschedule, fsm.BackupUnschedule{})
+	err := a.access.Write(r, fsm.OpBackupUnschedule, fsm.BackupUnschedule{})
 	if errors.Is(err, fsm.ErrNotFound) {
 		err = backup.ErrNoSchedule()
 	}
 	return http.StatusOK, rest.Empty{}, err
-}
-
-func (a *API) writeBackupSchedule(r *http.Request, op fsm.Op, body any) error {
-	if err := requireCommand(a.Store, op, "scheduling backups"); err != nil {
-		return err
-	}
-	return a.access.Write(r, op, body)
 }

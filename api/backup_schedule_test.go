@@ -56,12 +56,3 @@ func TestTroubles_ListsOpenTroubles(t *testing.T) {
 	m.says(t, "GET", "/metrics", "", 200, `theseus_troubles{type="member.down"} 1`)
 	m.want(t, "PUT", "/api/v3/notifications/ops", `{"url":"https://hooks.example.com","events":["member.down","member.up"]}`, 200, "")
 }
-
-func TestLevel6_RefusesBackupAndTroubleFeatures(t *testing.T) {
-	const why = "not possible at protocol level 6"
-	m := memberAtLevel(t, 6)
-	m.want(t, "POST", "/api/v3/profiles", `{"Name":"web"}`, 201, "")
-	m.says(t, "PUT", "/api/v3/backups/schedule", `{"every":"1d"}`, 409, why)
-	m.says(t, "POST", "/api/v3/backups/restore/profiles?profile=web", m.backupAt(t, "1.0.0"), 409, why)
-	m.says(t, "PUT", "/api/v3/notifications/ops", `{"url":"https://hooks.example.com","events":["upgrade.failed","member.up"]}`, 409, why)
-}

@@ -28,9 +28,6 @@ func (a *API) postEvent(_ http.Header, r *http.Request) (int, any, error) {
 	if err := a.checkPost(e.Event, e.Object); err != nil {
 		return 0, nil, err
 	}
-	if err := a.access.Opened(fsm.OpEventPost); err != nil {
-		return 0, nil, err
-	}
 	return http.StatusNoContent, nil, a.access.Write(r, fsm.OpEventPost, fsm.EventPost{Type: e.Type, Action: e.Action, Key: e.Key, Object: e.Object})
 }
 

@@ -156,7 +156,6 @@ func TestEvents_Post(t *testing.T) {
 	} {
 		m.want(t, "POST", "/api/v3/events", body, status, "")
 	}
-	readyMember(t).want(t, "POST", "/api/v3/events", `{"Type":"deploys","Action":"end"}`, 409, "") // refused, because members of the previous release could not read the command
 }
 
 func TestEvents_ResetAfterGap(t *testing.T) {

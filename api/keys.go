@@ -35,9 +35,6 @@ func (a *API) putKeys(_ http.Header, r *http.Request) (int, any, error) {
 	if err := rest.ReadStrict(r, &l); err != nil {
 		return 0, nil, err
 	}
-	if err := a.access.Opened(fsm.OpKeysPut); err != nil {
-		return 0, nil, err
-	}
 	have, err := a.Keys.Next(l)
 	if err == nil {
 		err = a.access.Write(r, fsm.OpKeysPut, fsm.KeysPut{List: l, Have: have})

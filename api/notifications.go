@@ -72,11 +72,6 @@ func (a *API) completeReceiver(is model.Receiver, old string) (_ model.Receiver,
 				e, model.NoticeTypes()).About("notifications", is.Name)
 		}
 	}
-	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {
-		if err := requireCommand(a.Store, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
-			return is, "", err
-		}
-	}
 	if is.Secret == "" && notify.IsWebhook(is) {
 		if is.Secret = old; old == "" {
 			made = notify.NewSecret()
@@ -91,10 +86,7 @@ func (a *API) completeReceiver(is model.Receiver, old string) (_ model.Receiver,
 
 // writeReceiver stores a receiver, unless its stored secret is no longer old.
 func (a *API) writeReceiver(r *http.Request, is model.Receiver, old string) error {
-	err := a.access.Opened(fsm.OpReceiverPut)
-	if err == nil {
-		err = a.access.Write(r, fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: is, Was: fsm.KeyDigest(old)})
-	}
+	err := a.access.Write(r, fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: is, Was: fsm.KeyDigest(old)})
 	switch {
 	case errors.Is(err, fsm.ErrExists):
 		err = model.Problemf(model.Conflict, "another request has set the key of receiver %s, or deleted that receiver, at the same time: nothing was changed, try again", is.Name).About("notifications", is.Name)
@@ -118,10 +110,7 @@ func (a *API) receiverSecret(name string) (secret string, err error) {
 
 func (a *API) deleteReceiver(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
-	err := a.access.Opened(fsm.OpReceiverDelete)
-	if err == nil {
-		err = a.access.Write(r, fsm.OpReceiverDelete, fsm.ReceiverDelete{Name: name})
-	}
+	err := a.access.Write(r, fsm.OpReceiverDelete, fsm.ReceiverDelete{Name: name})
 	if errors.Is(err, fsm.ErrNotFound) {
 		err = model.Problemf(model.NotFound, "there is no notification receiver %q", name).About("notifications", name)
 	}
@@ -131,14 +120,4 @@ func (a *API) deleteReceiver(_ http.Header, r *http.Request) (int, any, error) {
 func (a *API) testReceiver(_ http.Header, r *http.Request) (int, any, error) {
 	all, err := a.Notifier.Test(r.Context(), r.PathValue("name"))
 	return http.StatusOK, all, err
-}
-
-// aboutTrouble reports whether messages of this type announce the start or end of a trouble.
-func aboutTrouble(event string) bool {
-	for start, end := range model.TroubleTypes() {
-		if event == start || event == end {
-			return true
-		}
-	}
-	return false
 }

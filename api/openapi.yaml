@@ -771,7 +771,7 @@ components:
         apart: {type: string, description: a label; hosts with the same value are never out together}
         first: {type: string, description: "the hosts that go first, in the form of on"}
         bake: {type: string, example: 72h, description: how long the first hosts are watched before the others follow}
-        requireApproval: {type: boolean, description: the others get only approved updates; needs protocol level 11}
+        requireApproval: {type: boolean, description: the others get only approved updates}
         more: {type: object, additionalProperties: {type: string}, description: "the options of protocol level 12 and later, by name; docs/reference/runs.md lists all options"}
     Run:
       type: object
@@ -1301,14 +1301,14 @@ components:
       type: object
       required: [window]
       properties:
-        name: {type: string, description: absent for the default schedule; needs protocol level 9}
+        name: {type: string, description: absent for the default schedule}
         window: {type: string, example: "Sun 02:00-05:00 Europe/Berlin", description: as the run option; one patch starts each time it opens}
         security: {type: boolean, description: install only security updates}
-        no-reboot: {type: boolean, description: as for a patch; needs protocol level 9}
-        restart-others: {type: boolean, description: as for a patch; needs protocol level 9}
+        no-reboot: {type: boolean, description: as for a patch}
+        restart-others: {type: boolean, description: as for a patch}
         options:
           type: object
-          description: the RunOptions that apply to a patch, checked when the schedule is set; needs protocol level 9
+          description: the RunOptions that apply to a patch, checked when the schedule is set
           additionalProperties: false
           properties:
             deadline: {type: string}

@@ -126,11 +126,3 @@ func TestPatch_ConcurrentChange(t *testing.T) {
 	}
 	m.want(t, "GET", params, "", 200, fmt.Sprintf(`{"a":1,"other":%d}`, others))
 }
-
-func TestPatch_NeedsProtocolLevel(t *testing.T) {
-	m := readyMember(t)
-	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")
-	if w := m.want(t, "PATCH", "/api/v3/profiles/p1", `[]`, 409, ""); !strings.Contains(w.Body.String(), "only after the upgrade to this version is completed") {
-		t.Errorf("%s", w.Body)
-	}
-}

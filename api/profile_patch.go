@@ -47,9 +47,6 @@ func (a *API) patched(r *http.Request, apply func(rest.Patch, model.Profile) (mo
 	if err != nil {
 		return p, err
 	}
-	if err := a.access.Opened(fsm.OpProfileChange); err != nil {
-		return p, err
-	}
 	for range patchTries {
 		p, err = a.patchOnce(r, func(p model.Profile) (model.Profile, error) { return apply(patch, p) })
 		if !errors.Is(err, fsm.ErrConflict) {

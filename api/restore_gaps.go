@@ -32,8 +32,5 @@ func gapIssues(v *fsm.View) (issues []string, err error) {
 }
 
 func (a *API) dismissGaps(_ http.Header, r *http.Request) (int, any, error) {
-	if err := a.access.Opened(fsm.OpRestoreDismiss); err != nil {
-		return 0, nil, err
-	}
 	return http.StatusOK, rest.Empty{}, a.access.Write(r, fsm.OpRestoreDismiss, fsm.RestoreDismiss{})
 }

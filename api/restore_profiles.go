@@ -29,9 +29,6 @@ func (a *API) restoreProfiles(_ http.Header, r *http.Request) (int, any, error) 
 	if err := a.readIndex(r); err != nil { // catch up after the upload, which may take long
 		return 0, nil, err
 	}
-	if err := requireCommand(a.Store, fsm.OpProfilesRestore, "restoring single profiles"); err != nil {
-		return 0, nil, err
-	}
 	plan, err := fsm.Read(a.Store, selection.Plan)
 	switch {
 	case err != nil || dryRun:

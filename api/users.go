@@ -108,9 +108,6 @@ func (a *API) createUser(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := a.access.Opened(fsm.OpUserCreate); err != nil {
-		return 0, nil, err
-	}
 	u := model.User{Name: ask.Name, Role: role, Password: access.NoPassword()}
 	if ask.Password != "" {
 		if u.Password, err = a.access.Hash(r.Context(), ask.Password); err != nil {
@@ -169,10 +166,7 @@ func (a *API) updateUser(r *http.Request, ask userRequest) (int, any, error) {
 // changeUser commits a command about a user, and returns the user.
 func (a *API) changeUser(r *http.Request, op fsm.Op, body any) (int, any, error) {
 	name := r.PathValue("name")
-	err := a.access.Opened(op)
-	if err == nil {
-		err = a.access.Write(r, op, body)
-	}
+	err := a.access.Write(r, op, body)
 	if err != nil {
 		return 0, nil, userError(name, err)
 	}
@@ -183,9 +177,6 @@ func (a *API) changeUser(r *http.Request, op fsm.Op, body any) (int, any, error)
 // deleteUser removes a user and returns its last state.
 func (a *API) deleteUser(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
-	if err := a.access.Opened(fsm.OpUserDelete); err != nil {
-		return 0, nil, err
-	}
 	u, err := a.account(name)
 	if err != nil {
 		return 0, nil, err
@@ -285,9 +276,6 @@ func revoked(r *http.Request) (name, id string, err error) {
 func (a *API) revokeToken(_ http.Header, r *http.Request) (int, any, error) {
 	name, id, err := revoked(r)
 	if err != nil {
-		return 0, nil, err
-	}
-	if err := a.access.Opened(fsm.OpTokenRevoke); err != nil {
 		return 0, nil, err
 	}
 	err = a.access.Write(r, fsm.OpTokenRevoke, fsm.TokenRevoke{User: name, ID: id})

@@ -240,24 +240,6 @@ func TestToken_Logout(t *testing.T) {
 	m.as(t, other, "GET", "/api/v3/info", "", 200)
 }
 
-// Members of the previous release cannot read these commands.
-func TestUsers_NeedProtocolLevel(t *testing.T) {
-	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.FirstLevel})
-	m.SetReady(m.deps())
-	for _, request := range [][3]string{{"POST", "", `{"Name":"bob"}`}, {"PUT", "/admin", `{"Roles":["admin"]}`}, {"DELETE", "/admin", ""},
-		{"PUT", "/admin/password", `{"Password":"long enough"}`}, {"GET", "/admin/token?role=viewer", ""}} {
-		if got := m.want(t, request[0], users+request[1], request[2], 409, "").Body.String(); !strings.Contains(got, "only after the upgrade to this version is completed") {
-			t.Errorf("%v: %s", request, got)
-		}
-	}
-	short := m.tokenOf(t, m.basic, "admin", "?ttl=60")
-	m.as(t, m.tokenOf(t, short, "admin", "?ttl=7200"), "GET", users, "", 200)
-	if got := m.tokensOf(t, "admin"); len(got) != 2 || got[0].Expires != got[1].Expires || got[0].Role != "admin" {
-		t.Errorf("%+v", got)
-	}
-	m.want(t, "DELETE", users+"/admin/tokens/"+m.tokensOf(t, "admin")[0].ID, "", 409, "")
-}
-
 func TestToken_ForAnotherUser(t *testing.T) {
 	m := memberWithUsers(t)
 	m.want(t, "POST", users, `{"Name":"ci","Roles":["operator"]}`, 201, "") // it has no password

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -63,11 +62,9 @@ func TestCAKey_NeverStoredInPlaintext(t *testing.T) {
 		t.Error("an observer can decrypt the key")
 	}
 
-	before := newClusterAt(t, fsm.FirstLevel, 1)
-	record, err := consensus.Record(before.members[0].store)
-	must(t, err)
-	if fileWith(t, before.members[0].dir, record.CAKey) == "" {
-		t.Error("fileWith missed the plaintext key of the previous protocol level")
+	must(t, os.WriteFile(filepath.Join(observer.dir, "leaked"), key, 0o600))
+	if fileWith(t, observer.dir, key) == "" {
+		t.Error("fileWith misses a plaintext key")
 	}
 }
 

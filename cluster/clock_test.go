@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 const day = 24 * time.Hour
@@ -57,23 +56,21 @@ func TestClock_FollowsMajority(t *testing.T) {
 // certificates, so the member must renew them before the alert fires.
 func TestRenew_BeforeExpiryAlert(t *testing.T) {
 	t.Parallel()
-	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
-		h := newClusterAt(t, level, 1)
-		m := h.members[0]
-		m.stop()
-		m.ahead = 80 * day
-		m.start(Config{})
-		must(t, m.node.renewCertificates(h.ctx()))
+	h := newCluster(t, 1)
+	m := h.members[0]
+	m.stop()
+	m.ahead = 80 * day
+	m.start(Config{})
+	must(t, m.node.renewCertificates(h.ctx()))
 
-		ends := m.keys.Ends()
-		for what, at := range ends {
-			if left := at.Sub(m.keys.Clock.Now()); left < 14*day {
-				t.Errorf("level %d: the certificate %s expires in %s", level, what, left)
-			}
+	ends := m.keys.Ends()
+	for what, at := range ends {
+		if left := at.Sub(m.keys.Clock.Now()); left < 14*day {
+			t.Errorf("the certificate %s expires in %s", what, left)
 		}
-		if _, there := ends["api"]; !there {
-			t.Errorf("level %d: the API certificate is missing: %v", level, ends)
-		}
+	}
+	if _, there := ends["api"]; !there {
+		t.Errorf("the API certificate is missing: %v", ends)
 	}
 }
 

@@ -64,17 +64,11 @@ type member struct {
 // same records.
 func newCluster(t testing.TB, n int) *harness {
 	t.Helper()
-	return newClusterAt(t, fsm.Level, n)
-}
-
-// newClusterAt is newCluster at a protocol level.
-func newClusterAt(t testing.TB, level, n int) *harness {
-	t.Helper()
 	h := &harness{t: t, log: &journal{t: t}, subnet: subnets.Add(1)}
 	t.Cleanup(h.log.show)
 	first := h.add("n1")
 	first.open(Config{Init: &fsm.ClusterInit{
-		Cluster: model.Cluster{ID: "test", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}}})
+		Cluster: model.Cluster{ID: "test", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}})
 	h.report(first) // as the daemon does; the leader reports joiners
 	for i := 1; i < n; i++ {
 		h.join(fmt.Sprintf("n%d", i+1))

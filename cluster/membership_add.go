@@ -60,7 +60,7 @@ func (n *Node) checkJoiner(ctx context.Context, m model.Member) error {
 		if record, err = v.Cluster(); err != nil {
 			return err
 		}
-		return errors.Join(frozenFor(v, m), checkUnique(v, m, ""), n.checkEnrolled(v, m, record), n.checkVersion(m, record))
+		return errors.Join(frozenFor(v, m), checkUnique(v, m, ""), n.checkEnrolled(v, m), n.checkVersion(m, record))
 	})
 	if err != nil {
 		return err

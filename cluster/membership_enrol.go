@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
@@ -22,14 +21,14 @@ func (n *Node) Enrol(ctx context.Context, r pki.JoinRequest) (pki.JoinAnswer, er
 	if err != nil {
 		return pki.JoinAnswer{}, model.Problemf(model.Malformed, "join: read CSR: %w", err)
 	}
-	record, replaced, err := n.admissible(r, csr.Key)
+	replaced, err := n.admissible(r, csr.Key)
 	if err == nil && replaced != "" {
 		err = n.checkSilent(ctx, replaced)
 	}
 	if err != nil {
 		return pki.JoinAnswer{}, err
 	}
-	if err := n.noteEnrolment(ctx, record, r, csr.Key); err != nil {
+	if err := n.noteEnrolment(ctx, r, csr.Key); err != nil {
 		return pki.JoinAnswer{}, err
 	}
 	if replaced != "" { // only now, so that each removal costs a use of the token
@@ -73,8 +72,8 @@ func (n *Node) enrolAnswer(id string, csr pki.Request) (a pki.JoinAnswer, err er
 	return a, err
 }
 
-// admissible returns the cluster record and the joiner's predecessor, or an error if r may not join with the given key.
-func (n *Node) admissible(r pki.JoinRequest, key string) (record model.Cluster, replaced string, err error) {
+// admissible returns the joiner's predecessor, or an error if r may not join with the given key.
+func (n *Node) admissible(r pki.JoinRequest, key string) (replaced string, err error) {
 	err = n.Store.View(func(v *fsm.View) error {
 		if err := checkToken(v, r.Token, time.Now()); err != nil {
 			return err
@@ -82,16 +81,17 @@ func (n *Node) admissible(r pki.JoinRequest, key string) (record model.Cluster, 
 		if err := r.Check(); err != nil {
 			return err
 		}
-		if record, err = v.Cluster(); err != nil {
+		record, err := v.Cluster()
+		if err != nil {
 			return err
 		}
-		if replaced, err = predecessor(v, r.Member(), record); err != nil {
+		if replaced, err = predecessor(v, r.Member()); err != nil {
 			return err
 		}
 		return errors.Join(n.notRemoved(r.ID), frozenFor(v, r.Member()), checkUnique(v, r.Member(), replaced),
-			checkKey(v, r.Member(), key, record), n.checkVersion(r.Member(), record))
+			checkKey(v, r.Member(), key), n.checkVersion(r.Member(), record))
 	})
-	return record, replaced, err
+	return replaced, err
 }
 
 // notRemoved refuses the ID of a removed member, even with a valid token.
@@ -103,17 +103,13 @@ func (n *Node) notRemoved(id string) error {
 	return nil
 }
 
-// noteEnrolment records an enrolment only once, even if the request is repeated. At an older protocol level
-// it only adds an audit entry.
-func (n *Node) noteEnrolment(ctx context.Context, c model.Cluster, r pki.JoinRequest, key string) error {
+// noteEnrolment records an enrolment only once, even if the request is repeated.
+func (n *Node) noteEnrolment(ctx context.Context, r pki.JoinRequest, key string) error {
 	_, secret, err := pki.SplitJoinToken(r.Token)
 	if err != nil {
 		return err
 	}
 	e := model.Enrolment{ID: r.ID, Name: r.Name, Raft: r.Raft, Incarnation: r.Incarnation, Key: key, Token: pki.HashSecret(secret)}
-	if fsm.Gate(fsm.OpMemberEnrol, c) != nil {
-		return n.Note(ctx, model.AuditJoin, fmt.Sprintf("enrolled %s (%s) at %s", r.Name, r.ID, r.Raft))
-	}
 	err = n.Store.View(func(v *fsm.View) error { return fsm.MayEnrol(v, e) })
 	if err == nil { // MayEnrol is checked first, so that a refused enrolment adds no log entry
 		var a fsm.Answer

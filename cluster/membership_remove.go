@@ -78,14 +78,6 @@ func (n *Node) removeHere(ctx context.Context, id string) error {
 // revoke records a removal before the configuration changes, so that a removed member cannot return even if
 // the leader fails in between. The record takes effect once the member has left Raft's configuration.
 func (n *Node) revoke(ctx context.Context, id string) error {
-	record, err := consensus.Record(n.Store)
-	if err != nil {
-		return fmt.Errorf("remove member %s: %w", id, err)
-	}
-	if fsm.Gate(fsm.OpMemberRevoke, record) != nil {
-		n.Log.Warn("the cluster does not record removed members until the upgrade is completed: stop the removed member and delete its data directory", "id", id)
-		return nil
-	}
 	a, err := n.Propose(ctx, fsm.New(fsm.OpMemberRevoke, fsm.MemberRevoke{ID: id}))
 	if err = errors.Join(err, a.Err()); err != nil {
 		return fmt.Errorf("remove member %s: %w", id, err)

@@ -14,11 +14,11 @@ const pathReplace = "/replace"
 
 // predecessor returns the ID of the member whose place a re-imaged host may take, or "". That member has the joiner's name. It
 // also has its address or was announced as down, so that a clone cannot displace a host that merely reboots.
-func predecessor(v *fsm.View, m model.Member, c model.Cluster) (string, error) {
+func predecessor(v *fsm.View, m model.Member) (string, error) {
 	members, err := v.Members()
 	i := slices.IndexFunc(members, func(old model.Member) bool { return old.Name == m.Name })
 	returning := slices.ContainsFunc(members, func(old model.Member) bool { return old.ID == m.ID })
-	if i < 0 || returning || c.Level < fsm.IdentityLevel {
+	if i < 0 || returning {
 		return "", err
 	}
 	troubles, err := v.Troubles()

@@ -75,10 +75,7 @@ func checkUnique(v *fsm.View, m model.Member, replaced string) error {
 
 // checkKey returns an error if a joiner uses a known ID with a different key. IDs and incarnations are
 // public, so only the key proves identity.
-func checkKey(v *fsm.View, m model.Member, key string, c model.Cluster) error {
-	if fsm.Gate(fsm.OpMemberEnrol, c) != nil {
-		return nil
-	}
+func checkKey(v *fsm.View, m model.Member, key string) error {
 	member, memberErr := v.Member(m.ID)
 	e, err := v.Enrolment(m.ID)
 	switch {
@@ -96,8 +93,8 @@ func checkKey(v *fsm.View, m model.Member, key string, c model.Cluster) error {
 
 // checkEnrolled returns an error if m has a certificate but no enrolment. This keeps out members that were
 // removed at an older protocol level, which did not record removals.
-func (n *Node) checkEnrolled(v *fsm.View, m model.Member, c model.Cluster) error {
-	if _, there := n.raft.Server(m.ID); there || fsm.Gate(fsm.OpMemberEnrol, c) != nil {
+func (n *Node) checkEnrolled(v *fsm.View, m model.Member) error {
+	if _, there := n.raft.Server(m.ID); there {
 		return nil
 	}
 	e, err := v.Enrolment(m.ID)

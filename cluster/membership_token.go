@@ -50,38 +50,16 @@ func (n *Node) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (t
 	token, hash := pki.NewJoinToken(fingerprint)
 	now := time.Now().UTC()
 	expires = now.Add(cmp.Or(ttl, defaultTokenTTL)).Truncate(time.Second)
-	t := model.JoinToken{Hash: hash, By: actorName(ctx), Expires: expires.Format(time.RFC3339), Uses: uses}
-	commands, err := tokenCommands(record, t, now, len(cas.Retired))
-	if err != nil {
-		return "", expires, err
+	t := model.JoinToken{Hash: hash, By: actorName(ctx), Expires: expires.Format(time.RFC3339), Uses: cmp.Or(uses, defaultTokenUses)}
+	// Pruning an expired token also deletes its pending enrolments, so it is delayed by joinLimit.
+	a, err := n.Propose(ctx, fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: t, Before: now.Add(-joinLimit).Format(time.RFC3339), Retired: len(cas.Retired)}))
+	if err == nil && errors.Is(a.Err(), fsm.ErrConflict) {
+		err = model.Problemf(model.Conflict, "the API CA was retired in the meantime: try again")
 	}
-	for _, c := range commands {
-		a, err := n.Propose(ctx, c)
-		if err == nil && errors.Is(a.Err(), fsm.ErrConflict) {
-			err = model.Problemf(model.Conflict, "the API CA was retired in the meantime: try again")
-		}
-		if err != nil {
-			return "", expires, fmt.Errorf("make a join token: %w", err)
-		}
+	if err != nil {
+		return "", expires, fmt.Errorf("make a join token: %w", err)
 	}
 	return token, expires, nil
-}
-
-// tokenCommands returns the commands that create a token and prune expired ones. Pruning a token also deletes
-// its pending enrolments, so it is delayed by joinLimit. At the older protocol level, a token's uses are
-// unlimited.
-func tokenCommands(c model.Cluster, t model.JoinToken, now time.Time, retired int) ([]fsm.Command, error) {
-	if fsm.Gate(fsm.OpInviteMake, c) == nil {
-		t.Uses = cmp.Or(t.Uses, defaultTokenUses)
-		return []fsm.Command{fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: t, Before: now.Add(-joinLimit).Format(time.RFC3339), Retired: retired})}, nil
-	}
-	if t.Uses != 0 {
-		return nil, model.Problemf(model.Conflict, "make a join token: a token's uses can be limited only once the upgrade of all members is completed: leave out --uses until then")
-	}
-	return []fsm.Command{
-		fsm.New(fsm.OpTokenPrune, fsm.TokenPrune{Before: now.Format(time.RFC3339)}),
-		fsm.New(fsm.OpTokenPut, fsm.TokenPut{Token: model.Token{Hash: t.Hash, Join: true, Expires: t.Expires}}),
-	}, nil
 }
 
 func actorName(ctx context.Context) string {

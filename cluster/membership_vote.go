@@ -83,14 +83,6 @@ func (n *Node) checkRole(ctx context.Context, c fsm.MemberRole) (changes bool, e
 }
 
 func rolesFrozen(v *fsm.View) error {
-	cluster, err := v.Cluster()
-	if err != nil {
-		return err
-	}
-	if fsm.Gate(fsm.OpMemberRole, cluster) != nil {
-		return model.Problemf(model.Refused, "roles cannot be changed at protocol level %d: complete an upgrade of every member to this release",
-			cluster.Level)
-	}
 	leases, err := v.Leases()
 	if err != nil {
 		return err

@@ -59,18 +59,12 @@ func (c Config) prepare(ctx context.Context) (b startup, err error) {
 }
 
 // bootstrap creates a cluster of this member alone, and its API CA.
-func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
-	if fsm.Gate(fsm.OpAuthorityPut, init.Cluster) == nil {
-		commands, err := c.foundingCommands(init.Cluster.ID)
-		if err != nil {
-			return err
-		}
-		return consensus.Bootstrap(c.Store, c.Self, append([]fsm.Command{fsm.New(fsm.OpClusterInit, init)}, commands...))
-	}
-	if init.Cluster.CACert, init.Cluster.CAKey, err = pki.NewCA(init.Cluster.ID); err != nil {
+func (c Config) bootstrap(init fsm.ClusterInit) error {
+	commands, err := c.foundingCommands(init.Cluster.ID)
+	if err != nil {
 		return err
 	}
-	return consensus.Bootstrap(c.Store, c.Self, []fsm.Command{fsm.New(fsm.OpClusterInit, init)})
+	return consensus.Bootstrap(c.Store, c.Self, append([]fsm.Command{fsm.New(fsm.OpClusterInit, init)}, commands...))
 }
 
 // enrol obtains this member's certificate, and stores the peers to ask next.
@@ -138,10 +132,7 @@ func (n *Node) awaitRecord(ctx context.Context) error {
 	defer cancel()
 	for {
 		changed := n.Store.Changed()
-		if record, err := consensus.Record(n.Store); err == nil {
-			if err := fsm.Released(record.Level); err != nil {
-				return err
-			}
+		if _, err := consensus.Record(n.Store); err == nil {
 			if err := n.Keys.AwaitServing(ctx); err != nil {
 				return model.Problemf(model.Unavailable, "no voter has signed this member's API certificate: %w", err)
 			}

@@ -3,7 +3,6 @@ package upgrader
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -181,29 +180,16 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	self.Issues = u.Daemon.Own.Issues()
 	if issue := u.Daemon.LostBinary(p); issue != "" {
 		self.Issues = append(self.Issues, issue)
-		if fsm.TypedState(p.Cluster) {
-			self.LostBinary = issue
-		}
+		self.LostBinary = issue
 	}
 	self.Issues = append(self.Issues, u.Keys.Issues()...)
 	self.Issues = append(self.Issues, u.keyRelay.Issues()...)
 	self.Issues = append(self.Issues, u.process.Issues()...)
-	if fsm.Gate(fsm.OpUpgradePass, p.Cluster) == nil {
-		self.Services = u.agent.Monitor.Reported(p.Members[self.ID].Services)
-		registered := func(in model.Instance) bool { return in.Registered }
-		if i := slices.IndexFunc(self.Services, registered); i >= 0 && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
-			u.troubles.note(ctx, "report its registered services", fmt.Errorf("%s is registered on this host, and the cluster ignores it at protocol level %d: complete an upgrade of every member to this release", self.Services[i].Service, p.Cluster.Level))
-			self.Services = append([]model.Instance(nil), slices.DeleteFunc(self.Services, registered)...)
-		}
-	} else if adopted, _ := u.agent.Monitor.Instances(); len(adopted) > 0 {
-		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which does not support services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
-	}
+	self.Services = u.agent.Monitor.Reported(p.Members[self.ID].Services)
 	addresses, err := u.agent.Monitor.PeerAddresses(p.Members)
 	u.troubles.note(ctx, "compare its addresses with the peers of services", err)
 	self.PeerAddresses = addresses
-	if p.Cluster.Level >= fsm.IdentityLevel {
-		self.RootNote = u.root.Note()
-	}
+	self.RootNote = u.root.Note()
 	for i, issue := range self.Issues { // match the stored form: a path may contain invalid UTF-8
 		self.Issues[i] = strings.ToValidUTF8(issue, "\uFFFD")
 	}

@@ -41,7 +41,7 @@ func TestRollback_UndoesMigrationsFirst(t *testing.T) {
 		{"while a migration runs", rolledBackWith(sample.Form, sample.Index), &forward, fsm.OpJobUndo, sample.Index},
 		{"while an undo runs", rolledBackWith(sample.Form, sample.Index), undoJob(model.JobRunning), "", ""},
 		{"after a failed undo", rolledBackWith(sample.Form, sample.Index), undoJob(model.JobFailed), "", ""},
-		{"when all are undone", rolledBackWith(), nil, fsm.OpUpgradeRevert, ""},
+		{"when all are undone", rolledBackWith(), nil, fsm.OpRollbackBegin, ""},
 	} {
 		s := rollout.Observed{Me: "n1", Boot: "n1-boot2", Voters: []string{"n1", "n2", "n3"}, Members: sample.Members(), Open: true, Leading: true, Job: one.job}
 		for _, id := range s.Voters {

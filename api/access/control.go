@@ -99,14 +99,9 @@ func (a *Control) Note(r *http.Request, class model.AuditClass, what string) err
 	return a.line(r.Context(), model.Act{Actor: a.actor(r, rest.User(r)), Class: class, What: what})
 }
 
-// line writes an audit line in the format of the cluster's protocol level. If that level has no hash chains
-// yet, an audit line that has a Sum is dropped.
+// line writes an audit line.
 func (a *Control) line(ctx context.Context, act model.Act) error {
-	cluster, err := fsm.Read(a.config.Records, (*fsm.View).Cluster)
-	if err != nil || act.Sum != nil && fsm.Gate(fsm.OpAudit, cluster) != nil {
-		return err
-	}
-	answer, err := a.config.Cluster.Propose(ctx, fsm.NewAudit(cluster.Level, act))
+	answer, err := a.config.Cluster.Propose(ctx, fsm.NewAudit(fsm.OldestLevel, act))
 	return errors.Join(err, answer.Err())
 }
 
@@ -124,19 +119,4 @@ func (a *Control) Write(r *http.Request, op fsm.Op, body any) error {
 		return fault
 	}
 	return answer.Err()
-}
-
-// Opened returns an error if op cannot be proposed yet, because members of the previous release could not
-// read it.
-func (a *Control) Opened(op fsm.Op) error {
-	var closed error
-	err := a.config.Records.View(func(v *fsm.View) error {
-		c, err := v.Cluster()
-		closed = fsm.Gate(op, c)
-		return err
-	})
-	if err == nil && errors.Is(closed, fsm.ErrGate) {
-		return model.Problemf(model.Conflict, "users, roles, tokens, trusted keys and notifications can be changed, and profiles patched, only after the upgrade to this version is completed on every member: `theseus system upgrade status` shows its progress")
-	}
-	return errors.Join(err, closed)
 }

@@ -168,16 +168,9 @@ func (a *Control) checkTokenLimit(user string, now time.Time) error {
 		user, len(valid), user, user).About("users", user)
 }
 
-// storeToken stores a token. It uses the old format while members of the previous release, which know only one
-// role, may be present.
+// storeToken stores a token.
 func (a *Control) storeToken(r *http.Request, t model.Token, role Role, now time.Time) error {
 	who := LoginOf(r)
-	if closed := a.Opened(fsm.OpTokenIssue); closed != nil {
-		if role != "" && role != who.Role {
-			return closed
-		}
-		return a.Write(r, fsm.OpTokenPut, fsm.TokenPut{Token: t})
-	}
 	t.Role, t.Parent, t.Made = string(cmp.Or(role, who.Role)), who.Token, now.UTC().Format(time.RFC3339)
 	issue := fsm.TokenIssue{Token: t}
 	if who.Token == "" {

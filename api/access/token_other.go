@@ -20,9 +20,6 @@ func (a *Control) IssueFor(r *http.Request, user string, ttl time.Duration, role
 	if err := a.Require(r, Admin, "create a token for another user"); err != nil {
 		return "", err
 	}
-	if err := a.Opened(fsm.OpTokenIssue); err != nil {
-		return "", err
-	}
 	u, err := a.currentUser(r, user)
 	if err != nil {
 		return "", err

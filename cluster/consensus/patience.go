@@ -11,9 +11,6 @@ import (
 const (
 	pausePerObserver = 20 * time.Millisecond // for each one beyond unpacedObservers
 	longestPause     = 3 * time.Second
-
-	// patientLevel is the protocol level from which all observers expect fewer heartbeats.
-	patientLevel = 8
 )
 
 // heartbeatPause returns the least time between two heartbeats to an observer, in a cluster with so many of them.
@@ -42,13 +39,10 @@ func (t transport) sendHeartbeat(id raft.ServerID, to raft.ServerAddress, q *raf
 	return t.NetworkTransport.AppendEntries(id, to, q, a)
 }
 
-// pauseBeforeHeartbeat returns 0 for a voter, and for any member while some may not expect a pause.
+// pauseBeforeHeartbeat returns 0 for a voter, and in a cluster with few observers.
 func (r *Raft) pauseBeforeHeartbeat(id raft.ServerID) time.Duration {
 	count, observer := r.feed.countObservers(id)
 	if !observer || count <= unpacedObservers {
-		return 0
-	}
-	if c, err := Record(r.store); err != nil || c.Level < patientLevel {
 		return 0
 	}
 	return heartbeatPause(count)

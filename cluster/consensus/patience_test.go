@@ -9,8 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // withObservers returns a feed for the voter n1 and observers named from 0.
@@ -38,17 +36,10 @@ func TestGrace_GrowsWithObservers(t *testing.T) {
 }
 
 // An observer of an older release would take the pause for a lost leader.
-func TestHeartbeatPause_NeedsProtocolLevel(t *testing.T) {
-	for level, want := range map[int]time.Duration{patientLevel - 1: 0, patientLevel: 1780 * time.Millisecond} {
-		s, err := store.Open(t.TempDir(), store.Options{})
-		check(t, err)
-		first := fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c1", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
-		check(t, s.Apply([]store.Entry{{Index: 1, Term: 1, Data: first.Encode()}})[0].Err())
-		r := &Raft{store: s, feed: withObservers(97)}
-		if observer, voter := r.pauseBeforeHeartbeat("0"), r.pauseBeforeHeartbeat("n1"); observer != want || voter != 0 {
-			t.Errorf("level %d: %s for an observer and %s for a voter, want %s and 0s", level, observer, voter, want)
-		}
-		check(t, s.Close())
+func TestHeartbeatPause_OnlyForObservers(t *testing.T) {
+	r := &Raft{feed: withObservers(97)}
+	if observer, voter := r.pauseBeforeHeartbeat("0"), r.pauseBeforeHeartbeat("n1"); observer != 1780*time.Millisecond || voter != 0 {
+		t.Errorf("%s for an observer and %s for a voter", observer, voter)
 	}
 }
 

@@ -87,9 +87,6 @@ func Subject(note string) string {
 	return name
 }
 
-// IsAbout reports whether a note is about the member with that name.
-func IsAbout(note, name string) bool { return strings.HasPrefix(note, name+": ") }
-
 // The rest of this file is for records written below protocol level 8.
 
 // Prefixes of the transcript lines about a schedule.
@@ -118,12 +115,6 @@ func ScheduleState(transcript []string) (s model.ScheduleState) {
 	return s
 }
 
-// WithoutQuorum begins the reason of a restart job with IgnoreQuorum.
-const WithoutQuorum = "ignoring the quorum, "
-
-// IgnoresQuorum infers Job.IgnoreQuorum from the job's reason.
-func IgnoresQuorum(j model.Job) bool { return strings.HasPrefix(j.Reason, WithoutQuorum) }
-
 // NoPreviousBinary begins the issue of a member that has lost its previous binary.
 const NoPreviousBinary = "cannot be rolled back: "
 
@@ -135,19 +126,6 @@ func LostBinary(issues []string) string {
 		}
 	}
 	return ""
-}
-
-// NotHealthy and NoAnswer are the phrases after a member's name in Wait.Why that imply Wait.Unanswered.
-const NotHealthy, NoAnswer = " is not healthy: ", " does not answer: "
-
-// Unanswered infers Wait.Unanswered from the text of Wait.Why.
-func Unanswered(w model.Wait, members map[string]model.Member) bool {
-	for _, m := range members {
-		if strings.HasPrefix(w.Why, m.Name+NotHealthy) || strings.HasPrefix(w.Why, m.Name+NoAnswer) {
-			return true
-		}
-	}
-	return false
 }
 
 // PausedAt returns JobMigration.PausedAt, or "" if the job's log no longer has it.

@@ -24,8 +24,6 @@ type version struct {
 var (
 	// The groups are epoch, numbers, a prerelease's word and number, a patch level, and a semver or Debian suffix.
 	wideVersion = lazyregexp.New(`^(?:(\d{1,9}):)?v?(\d+(?:\.\d+)*)(?:[._~]?((?i:alpha|beta|dev|pre|rc))\.?(\d*)|([._]?[A-Za-z]+\d*|_\d+))?(?:[-~]([0-9A-Za-z.~-]+))?(?:\+[0-9A-Za-z.+~-]+)?$`)
-	// earlierVersion matches the start of the versions that protocol level 7 accepts in a manifest.
-	earlierVersion = lazyregexp.New(`^v?\d+\.\d+`)
 )
 
 func parseVersion(text string) (version, bool) {
@@ -116,12 +114,4 @@ func sameLine(a, b string) bool {
 	one, okA := parseVersion(a)
 	other, okB := parseVersion(b)
 	return okA && okB && one.compareEpochs(other) == 0 && slices.Equal(one.numbers[:2], other.numbers[:2])
-}
-
-// WideVersion reports whether a version, or a bound in a "from" range, has a form that protocol level 7
-// refuses in a manifest.
-func WideVersion(version, from string) bool {
-	_, notSemantic := semver.NewVersion(version)
-	_, wideRange := semver.NewConstraint(cmp.Or(from, "*"))
-	return notSemantic != nil || wideRange != nil || !earlierVersion.MatchString(version)
 }

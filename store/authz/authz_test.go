@@ -5,7 +5,6 @@ package authz
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -306,23 +305,6 @@ func TestAdmit_OnlyChunksOfStagedPackage(t *testing.T) {
 	} {
 		if _, err := admit(t, db, Proposer{ID: c.by}, fsm.EncodeChunk(c.chunk)); (err == nil) != c.allowed {
 			t.Errorf("%s: %v", c.what, err)
-		}
-	}
-}
-
-// From protocol level 7 on, a follower must use upgrade.event instead, which has a field for the member.
-func TestFollowerNote_AllowedOnlyBelowLevel7(t *testing.T) {
-	note := dated(fsm.New(fsm.OpUpgradeNote, fsm.UpgradeRef{Note: "n2: its hook failed"})).Encode()
-	for level, allowed := range map[int]bool{6: true, 7: false} {
-		db := recordsOf(t, "n2")
-		err := db.Update(func(tx *bolt.Tx) error {
-			return tx.Bucket([]byte("records")).Put([]byte("cluster"), fmt.Appendf(nil, `{"level": %d}`, level))
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := admit(t, db, Proposer{ID: "n2", Name: "n2"}, note); (err == nil) != allowed {
-			t.Errorf("level %d: %v", level, err)
 		}
 	}
 }

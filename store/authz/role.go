@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -79,15 +77,6 @@ func holder() role {
 	return role{"the member whose turn it is", about(func(c proposal, body fsm.UpgradeWait) (bool, error) {
 		run, err := c.on.Run(body.ID)
 		return run != nil && run.Turn != nil && run.Turn.Member == c.by.ID, err
-	})}
-}
-
-// author matches the member that a transcript note is about, but only while the protocol level is too low for
-// upgrade.event.
-func author() role {
-	return role{"the affected member, below protocol level 7", about(func(c proposal, body fsm.UpgradeRef) (bool, error) {
-		r, err := c.on.Recorded("")
-		return fsm.Gate(fsm.OpUpgradeEvent, model.Cluster{Level: r.Level}) != nil && legacy.IsAbout(body.Note, c.by.Name), err
 	})}
 }
 

@@ -113,7 +113,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpUpgradeMove:     onlyBy(leader()),
 		fsm.OpUpgradeElapsed:  onlyBy(leader()),
 		fsm.OpUpgradeWait:     by(holder()),
-		fsm.OpUpgradeNote:     by(author()), // a member may add the output of its post hook
+		fsm.OpUpgradeNote:     onlyBy(leader()),
 		fsm.OpUpgradeEvent:    by(itself(func(c fsm.UpgradeEvent) string { return c.Member })),
 		fsm.OpUpgradeBackup:   onlyBy(leader()),
 		fsm.OpUpgradeProof:    onlyBy(leader()),

@@ -74,34 +74,29 @@ func gateArchive(a model.Archive, cluster model.Cluster) error {
 	if err := (op{level: k.Level}).gate("a run of the kind "+k.ID, cluster); err != nil {
 		return err
 	}
-	if err := GateRequirements(a, cluster); err != nil {
+	if err := gateRequirements(a, cluster); err != nil {
 		return err
 	}
-	return GateCommands(a.Services, cluster)
+	return gateCommands(a.Services, cluster)
 }
 
-// GateRequirements refuses a package of services that has requirements, if older members would not check them.
-func GateRequirements(a model.Archive, cluster model.Cluster) error {
+// gateRequirements refuses a package of services that has requirements, if older members would not check them.
+func gateRequirements(a model.Archive, cluster model.Cluster) error {
 	if !a.OfServices() || a.Rules == nil {
 		return nil
 	}
 	return op{level: DataLevel}.gate("the field requires of "+a.Title(), cluster)
 }
 
-// GateCommands refuses builds whose manifest has a command that is too new for the cluster's level, because
+// gateCommands refuses builds whose manifest has a command that is too new for the cluster's level, because
 // older members would skip that command.
-func GateCommands(builds []model.ServiceBuild, cluster model.Cluster) error {
+func gateCommands(builds []model.ServiceBuild, cluster model.Cluster) error {
 	for _, b := range builds {
 		if name := manifest.Level8(b.Commands...); name != "" && cluster.Level < 8 {
 			return op{level: 8}.gate("the "+name+" command of "+b.Name, cluster)
 		}
 	}
 	return nil
-}
-
-// GateDebVersions reports whether a cluster may record the Debian versions of services.
-func GateDebVersions(cluster model.Cluster) error {
-	return op{level: 8}.gate("the Debian version of a service", cluster)
 }
 
 // GateOption returns an error unless a cluster's protocol level allows an option of Options.More.

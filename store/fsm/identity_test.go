@@ -12,9 +12,6 @@ func TestGate_Identity(t *testing.T) {
 	members := []model.Member{{PeerAddresses: peers}, {RootNote: "the root helper is older"}}
 	for _, in := range []model.Instance{{ClusterFrom: model.ClusterFromEnv}, {ClusterID: "x"}, {Program: "etcd"}, {Peers: peers}} {
 		members = append(members, model.Member{Services: []model.Instance{in}})
-		if HasIdentity(InstanceAt(9, in)) {
-			t.Errorf("level 9 keeps %+v", in)
-		}
 	}
 	for _, m := range members {
 		wantOpenAt(t, 10, New(OpMemberReport, MemberReport{Member: m}))
@@ -38,13 +35,5 @@ func TestGate_Fronts(t *testing.T) {
 	wantOpenAt(t, 11, New(OpMemberReport, MemberReport{Member: model.Member{Services: []model.Instance{in}}}))
 	if InstanceAt(10, in).Fronts != nil {
 		t.Error("level 10 keeps the field")
-	}
-}
-
-// The monitor passes level 0 while it does not know the cluster's level.
-func TestInstanceAt_KeepsOlderFields(t *testing.T) {
-	got := InstanceAt(0, model.Instance{Registered: true, DebVersion: "1-1", Cluster: "x"})
-	if !got.Registered || got.DebVersion == "" || got.Cluster != "" {
-		t.Errorf("level 0 has %+v", got)
 	}
 }

@@ -76,7 +76,7 @@ type behaviour struct {
 	limitsObserving bool // each member has a quota for host.observe
 	blames          bool // a failed turn, a failed bake and an undo withhold versions
 	splitsStagedRun bool // see stagedParts
-	catchesUpBeside bool // see CatchesUpBeside
+	catchesUpBeside bool // a late member may catch up while keyed runs are open; leases keep their turns apart
 
 	// From level 11.
 	marksBlamed    bool // see model.Withheld.Blamed
@@ -138,14 +138,7 @@ const DataLevel = 12
 // WayBackLevel is the protocol level of release 1.8. The migrations of services need it.
 const WayBackLevel = 13
 
-// CatchesUpBeside reports whether a late member may catch up while keyed runs are open. Leases keep their turns apart.
-func CatchesUpBeside(cluster model.Cluster) bool { return behaviourAt(cluster.Level).catchesUpBeside }
-
 const typedStateLevel = 8
-
-// TypedState reports whether a cluster's records may hold certain state in typed fields. At earlier levels,
-// package legacy parses that state from text.
-func TypedState(cluster model.Cluster) bool { return cluster.Level >= typedStateLevel }
 
 // behaviourIn returns the behaviour at the level on record.
 func behaviourIn(tx *bolt.Tx) (behaviour, error) {
@@ -165,13 +158,5 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	return codec.StripLater(w, level)
 }
 
-// InstanceAt returns an instance without those facts about its cluster that a protocol level lacks. The first
-// such facts have EstateLevel, and older fields stay at any level.
-func InstanceAt(level int, in model.Instance) model.Instance {
-	return codec.StripLater(in, max(level, EstateLevel-1))
-}
-
-// HasIdentity reports whether an instance uses a field of IdentityLevel.
-func HasIdentity(in model.Instance) bool {
-	return in.ClusterFrom != "" || in.ClusterID+in.Program != "" || in.Peers != nil
-}
+// InstanceAt returns an instance without the fields that a protocol level lacks.
+func InstanceAt(level int, in model.Instance) model.Instance { return codec.StripLater(in, level) }

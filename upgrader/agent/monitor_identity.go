@@ -49,20 +49,13 @@ func (mon *Monitor) withClusters(probed, recorded []model.Instance) {
 		if in.FormerCluster == in.Cluster || in.Cluster == "" || mon.renamed(*in) {
 			in.FormerCluster = ""
 		}
-		*in = fsm.InstanceAt(mon.levelFor(*in, *old), *in)
+		*in = fsm.InstanceAt(mon.levelFor(*in), *in)
 	}
 }
 
-// levelFor returns a protocol level that the cluster has reached. It reads the records only if in has newer fields than old.
-func (mon *Monitor) levelFor(in, old model.Instance) (level int) {
-	switch {
-	case old.Fronts != nil:
-		level = fsm.ServingLevel
-	case fsm.HasIdentity(old):
-		level = fsm.IdentityLevel
-	case old.Cluster != "":
-		level = fsm.EstateLevel
-	}
+// levelFor returns a protocol level that the cluster has reached. It reads the records only if in has fields of a later level.
+func (mon *Monitor) levelFor(in model.Instance) int {
+	const level = fsm.OldestLevel
 	if reflect.DeepEqual(in, fsm.InstanceAt(level, in)) {
 		return level
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -166,7 +165,7 @@ func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 		Process: got.Process, Down: got.Down, StoppedByHand: got.StoppedByHand, Unit: got.Unit,
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
-			DebVersion: mon.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
+			DebVersion: s.DebVersion, Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
 	r.ClusterFrom = got.ClusterFrom
 	r.Fronts = orNil(s.Fronts)
@@ -206,17 +205,6 @@ func (mon *Monitor) Forget(service string) {
 	mon.mu.Lock()
 	defer mon.mu.Unlock()
 	in.history = history{since: time.Now()}
-}
-
-// debVersion returns the Debian version of a service if the cluster's protocol level allows recording it.
-func (mon *Monitor) debVersion(s host.Service) string {
-	if s.DebVersion == "" {
-		return ""
-	}
-	if p, err := mon.Look(); err != nil || fsm.GateDebVersions(p.Cluster) != nil {
-		return ""
-	}
-	return s.DebVersion
 }
 
 // orNil returns nil for an empty list, so that the result equals an empty list that was read from the record.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/report/view"
@@ -51,7 +52,7 @@ func states() map[string]struct {
 }
 
 func pictureOf(up *model.Upgrade) ledger.Picture {
-	p := ledger.Picture{Upgrade: up, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0"}}
+	p := ledger.Picture{Upgrade: up, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
 	for _, row := range up.Members {
 		if row.Step == model.StepDone {
 			sample.OnNewImage(p.Members, row.ID, "boot2")

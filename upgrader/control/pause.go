@@ -62,10 +62,6 @@ func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by stri
 	if _, err := resumable(p); err != nil {
 		return err
 	}
-	if p.Cluster.Level < fsm.IdentityLevel {
-		return model.Problemf(model.Conflict, "a working run keeps its options at protocol level %d: "+
-			"end it with `theseus run stop`, and start another with --ignore %s", p.Cluster.Level, finding)
-	}
 	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
 	c.Note += " for the run " + target.Short(c.ID) // the audit trail has only this text
 	if finding == model.IgnoreAlerts {

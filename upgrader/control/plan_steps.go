@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -28,9 +27,6 @@ func steps(p ledger.Picture, past []model.Upgrade, hop model.Hop) []model.PlanSt
 		{Step: string(model.PhaseVerifying), What: "every member passes a write and read test on the new version", Takes: formatEstimate(report.PhaseTime(past, model.PhaseVerifying))}}
 	if names := rollout.Unfinished(&staged, model.Migrate); len(names) > 0 {
 		all = append(all, model.PlanStep{Step: string(model.PhaseMigrating), What: "data is migrated: " + strings.Join(names, ", ") + "; `theseus system upgrade check` estimates how long that takes"})
-	}
-	if hop.From == p.Cluster.Version && fsm.Gate(fsm.OpUpgradeSoak, p.Cluster) != nil {
-		return all // this protocol level has no soak
 	}
 	return append(all, model.PlanStep{Step: string(model.OutcomeSoaking), What: "it can still be rolled back, and is completed at the end", Takes: formatEstimate(o.Soak)})
 }

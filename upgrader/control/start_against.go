@@ -78,7 +78,7 @@ func CheckAgainstRecords(p ledger.Picture, voters []string, o StartRequest) (mod
 
 // resolve returns the options of a request for the run in p, with IDs in place of names and selectors.
 func (o StartRequest) resolve(p ledger.Picture) (model.Options, []model.Finding) {
-	options, found := o.atLevel(p.Cluster, p.Upgrade)
+	options, found := o.Options, aboveLevel(o.Options, p.Cluster)
 	if !kind.Of(p.Upgrade).CanRevert && !o.has("soak") {
 		options.Soak = 0
 	}

@@ -69,7 +69,7 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	var bars bool
 	switch {
 	case kind.Of(old).HasPackage && p.Estate().BeforeFirstTurn(old) && p.Held(old, time.Now()):
-	case p.Cluster.Level < fsm.EstateLevel, kind.Of(old).MovesCluster && old.Runs > 0:
+	case kind.Of(old).MovesCluster && old.Runs > 0:
 		bars = true
 	case kind.Of(old).Harmless(old):
 	case sameWork && old.Status() == "working" && len(differingOptions(up.Options, old.Options)) == 0:

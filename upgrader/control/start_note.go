@@ -92,8 +92,6 @@ func completionText(p ledger.Picture, o model.Options) string {
 		return "waits for `theseus system upgrade complete` at the end, and " + back
 	case o.Soak > 0:
 		return fmt.Sprintf("soaks for %s at the end, %s, and completes", rollout.Span(o.Soak), back)
-	case !canSoak(p.Cluster):
-		return fmt.Sprintf("completes immediately at the end, and cannot be rolled back after that: protocol level %d has no soak", p.Cluster.Level)
 	}
 	return "completes immediately at the end, and cannot be rolled back after that"
 }

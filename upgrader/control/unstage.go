@@ -68,8 +68,5 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (out
 // stop asks that a running upgrade ends after the current step.
 func (s *Service) stop(ctx context.Context, p ledger.Picture, by string) error {
 	id, note := p.Upgrade.ID, "stop asked by "+by
-	if fsm.Gate(fsm.OpUpgradeAbort, p.Cluster) != nil {
-		return s.Propose(ctx, fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id, Note: note})
-	}
 	return s.Propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: id, By: by, Note: note})
 }

@@ -3,7 +3,6 @@ package drive
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/testrig/crash"
@@ -77,8 +76,7 @@ func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, 
 		}
 		a = rollout.Leftover(p.Release, next, d.See(p))
 	}
-	othersBar := !fsm.CatchesUpBeside(p.Cluster) && slices.ContainsFunc(p.Others, func(up *model.Upgrade) bool { return !fsm.Over(up) })
-	if a.Op == "" && p.Staging == nil && !othersBar && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
+	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
 		a = rollout.Recall(p.Upgrade, p.Release, p.Parked, d.See(p))
 	}
 	if a.Op == "" {

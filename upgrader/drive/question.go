@@ -11,8 +11,6 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
-	"github.com/theseusd/theseus/model/legacy"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -172,7 +170,7 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 		return false, nil
 	case len(gone) == 0:
 		d.misses, d.silentSince = 0, time.Time{}
-		if w := p.Upgrade.Wait; !w.Unanswered && (fsm.TypedState(p.Cluster) || !legacy.Unanswered(w, p.Members)) {
+		if !p.Upgrade.Wait.Unanswered {
 			return false, nil // keep an obstacle that the member reported itself
 		}
 		return d.record(ctx, p, model.Wait{})
@@ -182,7 +180,7 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 		d.misses++
 		return false, nil
 	}
-	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: fsm.TypedState(p.Cluster)})
+	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: true})
 }
 
 // ping notes the absences of some members, and describes those that do not answer.
@@ -223,7 +221,7 @@ func (d *Driver) reportAbsentHost(ctx context.Context, p ledger.Picture) (wrote 
 // because a running upgrade can no longer exclude members.
 func unhealthy(m model.Member, err error) string {
 	if peer.IsAnswer(err) {
-		return fmt.Sprintf("%s%s%v", m.Name, legacy.NotHealthy, err)
+		return fmt.Sprintf("%s is not healthy: %v", m.Name, err)
 	}
-	return fmt.Sprintf("%s%sstart it, or remove it with `theseus system ha remove %s` (%v)", m.Name, legacy.NoAnswer, m.Name, peer.Silence(err))
+	return fmt.Sprintf("%s does not answer: start it, or remove it with `theseus system ha remove %s` (%v)", m.Name, m.Name, peer.Silence(err))
 }

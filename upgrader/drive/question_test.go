@@ -202,19 +202,6 @@ func (a *recordingPeers) Propose(_ context.Context, c fsm.Command) (fsm.Answer, 
 	return fsm.Answer{}, err
 }
 
-// An answered ping clears "does not answer", but not an obstacle that the member reported itself.
-func TestPing_KeepsMemberObstacle(t *testing.T) {
-	for why, want := range map[string]int{"n2 does not answer: start it": 1, "n2 has no room on its disk": 0} {
-		a := &recordingPeers{}
-		d := newDriver(a)
-		up := sample.Turn(sample.Rollout(), "n2", model.StepWaiting)
-		up.Wait = model.Wait{For: rollout.WaitKey(up, true), Why: why}
-		if wrote, err := d.pingAwaited(t.Context(), ledger.Picture{Upgrade: up, Members: sample.Members()}); err != nil || wrote != (want > 0) || len(a.proposed) != want {
-			t.Errorf("%q: proposed %q, %v", why, a.proposed, err)
-		}
-	}
-}
-
 // The preparations for a turn are undone when that turn is no longer imminent.
 func TestTurnPreparation_UndoneIfNoLongerImminent(t *testing.T) {
 	d := newDriver(fakePeers{})
@@ -247,19 +234,17 @@ func (c pingable) Propose(context.Context, fsm.Command) (fsm.Answer, error) {
 // An answered ping clears only the obstacle that a failed ping has set.
 func TestPing_ClearsOwnObstacle(t *testing.T) {
 	for name, c := range map[string]struct {
-		level   int
 		wait    model.Wait
 		cleared bool
 	}{
-		"flag":              {8, model.Wait{Why: "any text", Unanswered: true}, true},
-		"text alone":        {8, model.Wait{Why: "n2 does not answer: start it"}, false},
-		"text at level 7":   {7, model.Wait{Why: "n2 does not answer: start it"}, true},
-		"holder's obstacle": {7, model.Wait{Why: "its disk is full"}, false},
+		"flag":              {model.Wait{Why: "any text", Unanswered: true}, true},
+		"text alone":        {model.Wait{Why: "n2 does not answer: start it"}, false},
+		"holder's obstacle": {model.Wait{Why: "its disk is full"}, false},
 	} {
 		up := sample.Turn(sample.Rollout(), "n2", model.StepLeaving)
 		up.Wait = c.wait
 		up.Wait.For = rollout.WaitKey(up, true)
-		p := ledger.Picture{Cluster: model.Cluster{Level: c.level}, Upgrade: up, Members: map[string]model.Member{"n2": {ID: "n2", Name: "n2"}}}
+		p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{"n2": {ID: "n2", Name: "n2"}}}
 		proposals := 0
 		if _, err := newDriver(pingable{proposals: &proposals}).pingAwaited(t.Context(), p); err != nil || (proposals == 1) != c.cleared {
 			t.Errorf("%s: %d proposals, %v", name, proposals, err)

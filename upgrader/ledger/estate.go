@@ -58,7 +58,7 @@ func (p Picture) For(up *model.Upgrade) Picture {
 
 // ForLateMembers returns p with all keyed runs among Others, so that they do not hide the release from Record.
 func (p Picture) ForLateMembers() Picture {
-	if fsm.CatchesUpBeside(p.Cluster) && fsm.Keyed(p.Cluster.Level, p.Upgrade) {
+	if fsm.Keyed(p.Cluster.Level, p.Upgrade) {
 		return p.For(nil)
 	}
 	return p
@@ -103,5 +103,5 @@ func (p Picture) Estate() lease.Estate {
 		runs = append(runs, p.Release)
 	}
 	return lease.Estate{Members: p.Members, Labels: p.Labels, Runs: runs, Maintenances: p.Maintenances(), Restarting: p.Restarting,
-		Level11: p.Cluster.Level >= fsm.ServingLevel, Level12: p.Cluster.Level >= fsm.DataLevel}
+		Level11: true, Level12: true}
 }

@@ -33,19 +33,17 @@ type Picture struct {
 	Maintenance  *model.Maintenance // the oldest maintenance, or nil
 	Preparations []model.Preparation
 
-	// These fields are set from fsm.EstateLevel on.
 	Others           []*model.Upgrade        // the runs on record other than Upgrade; see For
 	MoreMaintenances []model.Maintenance     // those other than Maintenance
 	Labels           map[string]model.Labels // by member ID
 	Restarting       string                  // see fsm.View.Restarting
 
-	// These fields are set from fsm.ServingLevel on.
 	Holds     lease.HoldRecord
 	Approving []model.PatchSchedule // the schedules that require approval
 
-	Migrations  model.MigrationRecord // set from fsm.DataLevel on
-	ServiceData model.ServiceData     // likewise
-	ReleaseJob  *model.Job            // the current migration job of Release, even if another run is on record
+	Migrations  model.MigrationRecord
+	ServiceData model.ServiceData
+	ReleaseJob  *model.Job // the current migration job of Release, even if another run is on record
 }
 
 // Record returns the upgrade that the loop acts on. If nothing is staged or being staged, that is

@@ -74,7 +74,4 @@ func TestDueNotices_Approval(t *testing.T) {
 	if types, _ := due(fsm.DataLevel, paused); !slices.Contains(types, model.NoticeWaiting) {
 		t.Errorf("in a pause: got %q", types)
 	}
-	if types, _ := due(fsm.ServingLevel, func(*model.Upgrade) {}); !slices.Equal(types, []string{model.NoticeWaiting}) {
-		t.Errorf("at level 11: got %q", types)
-	}
 }

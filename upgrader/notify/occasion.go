@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/target"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/report/view"
@@ -129,7 +128,7 @@ func waiting(p ledger.Picture) []model.Notice {
 	if u.Phase == model.PhaseStaged || u.Phase == model.PhaseFailed {
 		return nil
 	}
-	if announcesApprovals(p) && report.OnlyLacksApproval(p) {
+	if report.OnlyLacksApproval(p) { // it has its own type of message
 		return nil
 	}
 	w := report.Waiting(p)
@@ -149,13 +148,10 @@ func waiting(p ledger.Picture) []model.Notice {
 	return []model.Notice{waitNotice(p, u, w, key)}
 }
 
-// announcesApprovals reports whether an approval has its own type of message. Otherwise it is a wait and a trouble.
-func announcesApprovals(p ledger.Picture) bool { return p.Cluster.Level >= fsm.DataLevel }
-
 // approval returns the message that a run waits for an approval. A run has one, however often other waits come between.
 func approval(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	asks := slices.ContainsFunc(u.Bake.Waits(), func(w model.BakeWait) bool { return w.Cause == model.BakeApproval })
-	if !asks || !announcesApprovals(p) || u.Phase != model.PhaseRolling || u.Stop {
+	if !asks || u.Phase != model.PhaseRolling || u.Stop {
 		return nil
 	}
 	n := newNotice(p, u, model.NoticeApproval, "")

@@ -140,8 +140,8 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duratio
 		return idle, nil
 	}
 	p, box, err := s.snapshot()
-	if errors.Is(err, fsm.ErrNotFound) || err == nil && fsm.Gate(fsm.OpNoticePut, p.Cluster) != nil {
-		return idle, nil // there are no records yet, or an older member could not read them
+	if errors.Is(err, fsm.ErrNotFound) {
+		return idle, nil // there are no records yet
 	}
 	if err != nil {
 		return 0, err

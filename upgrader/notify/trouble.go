@@ -63,8 +63,8 @@ func (w *TroubleWatcher) pass(ctx context.Context, now time.Time) error {
 		backups, err = v.ScheduledBackups()
 		return err
 	})
-	if errors.Is(err, fsm.ErrNotFound) || err == nil && fsm.Gate(fsm.OpTroublesPut, p.Cluster) != nil {
-		return nil // there are no records yet, or an older member could not read the command
+	if errors.Is(err, fsm.ErrNotFound) {
+		return nil // there are no records yet
 	}
 	if err != nil {
 		return err
@@ -80,16 +80,13 @@ func (w *TroubleWatcher) pass(ctx context.Context, now time.Time) error {
 	elapsed := min(now.Sub(w.last), w.poll()+peer.Limit)
 	w.last = now
 	seen := survey(p, peers, backups.Schedule != nil, backups.Failure)
-	if p.Cluster.Level >= fsm.IdentityLevel {
-		patching, err := w.Patching(now)
-		if err != nil {
-			return err
-		}
-		if p.Cluster.Level >= fsm.DataLevel { // package notify sends the one message about an approval
-			patching.Calls = slices.DeleteFunc(slices.Clone(patching.Calls), model.OperatorCall.ForApproval)
-		}
-		addCalls(seen, troubles.Open, patching.Calls)
+	patching, err := w.Patching(now)
+	if err != nil {
+		return err
 	}
+	// Package notify sends the one message about an approval.
+	patching.Calls = slices.DeleteFunc(slices.Clone(patching.Calls), model.OperatorCall.ForApproval)
+	addCalls(seen, troubles.Open, patching.Calls)
 	open, notices := w.tracker.step(p.Cluster.ID, troubles.Open, seen, elapsed, now)
 	if reflect.DeepEqual(open, troubles.Open) {
 		return nil

@@ -173,12 +173,6 @@ func TestWatcher_Backups(t *testing.T) {
 	f.expect(time.Second, "backup.recovered the failing backup schedule was removed")
 }
 
-func TestWatcher_SilentAtOlderProtocolLevel(t *testing.T) {
-	f := newFixture(t, 6, 2)
-	f.down["n1"] = true
-	f.expect(2 * grace)
-}
-
 // 120 hosts fail and recover one after another, each over ten minutes.
 func TestWatcher_ManyHosts(t *testing.T) {
 	f := newFixture(t, fsm.Level, 120)
@@ -259,10 +253,6 @@ func TestWatcher_Calls(t *testing.T) {
 	f.expect(2*grace, "patch.needs-operator another cause")
 	f.calls = f.calls[:1]
 	f.expect(2*grace, "patch.resolved this no longer needs an operator")
-
-	older := newFixture(t, fsm.EstateLevel, 1)
-	older.calls = f.calls
-	older.expect(2 * grace)
 }
 
 func TestWatcher_CallBeyondLimit(t *testing.T) {
@@ -280,8 +270,4 @@ func TestWatcher_ApprovalIsNoTrouble(t *testing.T) {
 	f := newFixture(t, fsm.Level, 1)
 	f.calls = calls
 	f.expect(2*grace, "patch.needs-operator repair")
-
-	older := newFixture(t, fsm.ServingLevel, 1)
-	older.calls = calls[:1]
-	older.expect(2*grace, "patch.needs-operator approve")
 }

@@ -79,9 +79,6 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 		return c, false, nil
 	case q.Query == "" || len(q.Query) > queryLimit:
 		return c, false, model.Problemf(model.Malformed, "query: give 1 to %d bytes of PromQL, such as ALERTS{alertstate=\"firing\"}", queryLimit)
-	case c.Server.Header != "" && p.Cluster.Level < fsm.DataLevel:
-		return c, false, model.Problemf(model.Refused, "header: it needs protocol level %d, and the cluster is at level %d: "+
-			"complete an upgrade of every member to this release", fsm.DataLevel, p.Cluster.Level)
 	case old == nil && len(p.Holds.Sources) >= lease.SourceLimit:
 		return c, false, model.Problemf(model.Refused, "there are %d sources of alerts, which is the limit: "+
 			"remove one with `theseus alerts remove NAME`", lease.SourceLimit)

@@ -119,12 +119,6 @@ func TestAlerts_LostPrometheus(t *testing.T) {
 
 func TestAlerts_Header(t *testing.T) {
 	const header = "X-Scope-OrgID: secret-tenant"
-	inCluster(t, fsm.ServingLevel, func(c *cluster) {
-		q := quietSource(c)
-		q.Header = header
-		_, err := c.SetAlertSource(t.Context(), q, "eve")
-		c.refused(err, model.Refused, "protocol level 12")
-	})
 	inCluster(t, fsm.Level, func(c *cluster) {
 		want := func(header string) {
 			t.Helper()

@@ -38,8 +38,6 @@ func approvable(p ledger.Picture, run string) (*model.Upgrade, error) {
 	switch {
 	case !patch.Updates(up) || len(up.Options.First) == 0:
 		why = "it is not a patch with --first"
-	case !turn.ProofsApply(p.Cluster):
-		why = "approvals need a completed upgrade of every member to this release"
 	case up.Phase == model.PhaseChecking:
 		why = "its hosts are still downloading their updates"
 	case up.Phase != model.PhaseRolling || up.Stop:
@@ -71,10 +69,8 @@ func (s *Service) Approve(ctx context.Context, run string, q model.ApprovalReque
 		approval.Versions = append(approval.Versions, u.Source+"="+u.Version)
 		list.Updates[i].ApprovedBy = cmp.Or(u.ApprovedBy, by)
 	}
-	if p.Cluster.Level >= fsm.DataLevel {
-		for _, row := range up.Members {
-			approval.NoteAliases(turn.PlannedUpdates(up, row.ID))
-		}
+	for _, row := range up.Members {
+		approval.NoteAliases(turn.PlannedUpdates(up, row.ID))
 	}
 	note := fmt.Sprintf("%s has approved %s (list %s)", by, natural.List(approval.Versions, patch.Few), q.Digest)
 	if q.Now {

@@ -50,12 +50,12 @@ func namesOn(p ledger.Picture, selector string) []string {
 	return names
 }
 
-// lookNow is like look, and includes every earlier write through another member.
+// lookNow is like Look, and includes every earlier write through another member.
 func (s *Service) lookNow(ctx context.Context) (ledger.Picture, error) {
 	if err := s.Cluster.ReadIndex(ctx); err != nil {
 		return ledger.Picture{}, err
 	}
-	return s.look()
+	return s.Look()
 }
 
 // SetBlackout sets or replaces the blackout with that name. An unchanged one is not written.
@@ -126,12 +126,8 @@ func continues(old lease.Blackout, until, now time.Time) bool {
 	return old.State(now) == model.BlackoutActive
 }
 
-// checkHold checks the protocol level, the name and the selector of a blackout or a source of alerts.
+// checkHold checks the name and the selector of a blackout or a source of alerts.
 func checkHold(p ledger.Picture, noun, name, on string) error {
-	if p.Cluster.Level < fsm.ServingLevel {
-		return model.Problemf(model.Refused, "%s needs protocol level %d, and the cluster is at level %d: "+
-			"complete an upgrade of every member to this release", noun, fsm.ServingLevel, p.Cluster.Level)
-	}
 	if !scheduleName.MatchString(name) {
 		return model.Problemf(model.Malformed, "%.70q cannot name %s: use 1 to 63 ASCII letters, digits, - and _", name, noun)
 	}

@@ -82,21 +82,6 @@ func TestPlan_SkipsTheFirstHostsOfASchedule(t *testing.T) {
 	})
 }
 
-func TestEstate_RefusedAtLevel8(t *testing.T) {
-	inCluster(t, 8, func(c *cluster) {
-		for i, err := range []error{
-			c.Label(t.Context(), []string{"n1"}, model.Labels{"a": "b"}, nil),
-			c.tryStart(t.Context(), hostsPatch, []byte(`{"on":"n1"}`), "eve"),
-			c.Enter(t.Context(), "n1", model.MaintenanceRequest{Reason: "x", Beside: true}, "eve"),
-			c.SetSchedule(t.Context(), model.PatchSchedule{Name: "weekly", Window: "02:00-05:00"}, "eve"),
-		} {
-			if err == nil || !strings.Contains(err.Error(), "level 8") {
-				t.Errorf("request %d: %v", i, err)
-			}
-		}
-	})
-}
-
 func TestStart_ChangedCluster(t *testing.T) {
 	labelled(t, func(c *cluster) {
 		m := c.picture().Members["2"]

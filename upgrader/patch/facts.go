@@ -59,7 +59,7 @@ func (s *Service) readFacts(now time.Time) (facts, error) {
 }
 
 func (f *facts) addSuspects(v *fsm.View) error {
-	if len(f.schedules) > 0 && f.Cluster.Level >= fsm.IdentityLevel {
+	if len(f.schedules) > 0 {
 		f.suspects = those(f.withheld, func(w model.Withheld) bool { return w.Run != "" && !w.Failed })
 	}
 	for _, s := range f.schedules {
@@ -91,9 +91,6 @@ func (f *facts) addHosts(v *fsm.View) (err error) {
 		state, err := v.PatchState(m.ID)
 		if err != nil {
 			return err
-		}
-		if f.Cluster.Level < fsm.IdentityLevel && slices.Contains(v.RecordedHosts(), m.Name) {
-			state = &model.PatchState{Unknown: true}
 		}
 		if state == nil {
 			f.notEnabled = append(f.notEnabled, m.Name)

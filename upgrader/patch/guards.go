@@ -13,7 +13,6 @@ import (
 	"github.com/theseusd/theseus/model/label"
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/model/patch"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/patch/estatefile"
@@ -124,12 +123,8 @@ func (c guardChange) compareVersions() {
 	}
 	text := "later patches may install " + natural.List(freed, namedInWarning)
 	asking := those(hostsOn(c.after.Picture, ""), func(id string) bool { return c.after.coverOf(id).approval })
-	switch {
-	case len(asking) == 0:
-	case c.after.Cluster.Level >= fsm.DataLevel:
+	if len(asking) > 0 {
 		text += "; on " + rollout.Names(asking, c.after.Members) + " only after a new approval"
-	default:
-		text += "; an earlier approval still counts on " + rollout.Names(asking, c.after.Members)
 	}
 	c.warn(model.SectionWithheld, "", text)
 }

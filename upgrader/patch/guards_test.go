@@ -16,8 +16,8 @@ blackouts: [{name: freeze, from: 2098-01-01, until: 2098-01-10, on: env=prod}]
 alerts: [{name: shop, query: up, on: env=prod}]
 withheld: [{package: jq, version: "2", reason: slow}]`
 
-func inGuardedEstate(t *testing.T, level int, test func(*cluster)) {
-	inCluster(t, level, func(c *cluster) {
+func inGuardedEstate(t *testing.T, test func(*cluster)) {
+	inCluster(t, fsm.Level, func(c *cluster) {
 		c.Prometheus = func(context.Context, model.AlertServer, string) ([]string, error) { return nil, nil }
 		c.must(fsm.OpAlertsPut, fsm.AlertsPut{Source: lease.AlertSource{AlertSource: model.AlertSource{Name: "shop", Query: "up"}},
 			Server: model.AlertServer{URL: "https://shop.invalid"}})
@@ -79,7 +79,7 @@ func TestGuards_Lost(t *testing.T) {
 			[]string{"withheld: later patches may install jq=2; on n2, n3 only after a new approval"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inGuardedEstate(t, fsm.Level, func(c *cluster) {
+			inGuardedEstate(t, func(c *cluster) {
 				plan, err := c.planFile(strings.Replace(guardedEstate, test.old, test.text, 1), true)
 				c.ok(err)
 				want := strings.Join(test.want, "\n")
@@ -92,15 +92,6 @@ func TestGuards_Lost(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestGuards_ApprovalCountsAtLevel11(t *testing.T) {
-	inGuardedEstate(t, fsm.ServingLevel, func(c *cluster) {
-		got := c.lostBy(func() error { return c.Allow(t.Context(), model.PackageVersion{Package: "jq"}) })
-		if len(got) != 1 || !strings.Contains(got[0], "an earlier approval still counts on n2, n3") {
-			t.Errorf("got %q", got)
-		}
-	})
 }
 
 func TestGuards_ExclusionAndPause(t *testing.T) {

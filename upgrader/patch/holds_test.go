@@ -39,10 +39,6 @@ func TestBlackout_BadInput(t *testing.T) {
 		}
 		c.refused(c.RemoveBlackout(t.Context(), "a"), model.NotFound, "blackout list")
 	})
-	inCluster(t, fsm.IdentityLevel, func(c *cluster) {
-		_, err := c.SetBlackout(t.Context(), model.Blackout{Name: "a", Until: "3d"}, "eve")
-		c.refused(err, model.Refused, "protocol level")
-	})
 }
 
 func TestBlackout_SetAgain(t *testing.T) {

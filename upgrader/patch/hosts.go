@@ -26,7 +26,6 @@ import (
 
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
@@ -65,25 +64,9 @@ type Service struct {
 	reaches  reaches
 }
 
-// look reads the records. It fails if the cluster's protocol level is too low for patches, reboots and
-// maintenance.
-func (s *Service) look() (ledger.Picture, error) {
-	p, err := s.Look()
-	if err == nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
-		err = model.Problemf(model.Refused, "the cluster is at protocol level %d, which has no patches, reboots or maintenance: complete an upgrade of every member to this release", p.Cluster.Level)
-	}
-	return p, err
-}
-
-// tooNew refuses a part of a request that needs fsm.WholeHostLevel.
-func tooNew(part string, cluster model.Cluster) error {
-	return model.Problemf(model.Refused, "%s needs protocol level %d, and the cluster is at level %d: "+
-		"leave it out, or complete an upgrade of every member to this release", part, fsm.WholeHostLevel, cluster.Level)
-}
-
-// lookAt is like look, and also finds a host by its member's name or ID.
+// lookAt is like Look, and also finds a host by its member's name or ID.
 func (s *Service) lookAt(name string) (p ledger.Picture, m model.Member, err error) {
-	if p, err = s.look(); err == nil {
+	if p, err = s.Look(); err == nil {
 		m, err = find(p, name)
 	}
 	return p, m, err

@@ -135,25 +135,10 @@ var (
 	newDisk    = model.MaintenanceRequest{Reason: "a new disk"}
 )
 
-func TestHostRequests_RefusedBelowLevel8(t *testing.T) {
-	inCluster(t, 7, func(c *cluster) {
-		ctx := t.Context()
-		for _, err := range []error{c.tryStart(ctx, hostsPatch, nil, "eve"), c.Enter(ctx, "n1", newDisk, "eve"), c.Exit(ctx, "n1"), c.GiveUp(ctx, "n1", "eve"),
-			c.SetSchedule(ctx, model.PatchSchedule{Window: "02:00-05:00"}, "eve"), c.RemoveSchedule(ctx, "eve")} {
-			c.refused(err, model.Refused, "protocol level 7")
-		}
-	})
-}
-
-func TestRestartOthers_NeedsLevel9(t *testing.T) {
+func TestRestartOthers_IsRecorded(t *testing.T) {
 	order := hostsPatch
 	order.RestartOthers = true
-	inCluster(t, 8, func(c *cluster) {
-		_, err := c.Plan(t.Context(), order, nil)
-		c.refused(err, model.Refused, "--restart-others needs protocol level 9")
-		c.refused(c.tryStart(t.Context(), order, nil, "eve"), model.Refused, "--restart-others needs protocol level 9")
-	})
-	inCluster(t, 9, func(c *cluster) {
+	inCluster(t, fsm.Level, func(c *cluster) {
 		c.ok(c.tryStart(t.Context(), order, nil, "eve"))
 		if !c.picture().Upgrade.Archive.Hosts.RestartOthers {
 			t.Error("the option is not on record")

@@ -24,12 +24,9 @@ func (s *Service) Label(ctx context.Context, names []string, set model.Labels, r
 	if len(names) == 0 {
 		return model.Problemf(model.Malformed, "name at least one host")
 	}
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return err
-	}
-	if p.Cluster.Level < fsm.EstateLevel {
-		return tooNew("a label", p.Cluster)
 	}
 	ids, err := findAll(p, names)
 	if err != nil {

@@ -25,7 +25,7 @@ import (
 // CollectReports has the hosts record their latest changes, so that Patching is right at once after a patch or an enable.
 func (s *Service) CollectReports(ctx context.Context) {
 	p, err := s.Look()
-	if err != nil || p.Cluster.Level < fsm.IdentityLevel { // Patching reports both
+	if err != nil { // Patching reports it
 		return
 	}
 	troubles, _ := fsm.Read(s.Records, (*fsm.View).Troubles) // without them, a member that is down costs a short wait

@@ -63,9 +63,6 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	}
 	wanted := model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason,
 		Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum, Beside: q.Beside}
-	if q.Beside && p.Cluster.Level < fsm.EstateLevel {
-		return tooNew("--beside", p.Cluster)
-	}
 	whole := p
 	if own := p.MaintenanceOf(m.ID); own != nil || q.Beside {
 		p.Maintenance = own
@@ -94,7 +91,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 
 // admit returns an error unless a maintenance may begin beside the other work, and adds to c what it has accepted.
 func (s *Service) admit(c *fsm.MaintenanceEnter, p ledger.Picture) error {
-	estate, level := p.Estate(), p.Cluster.Level
+	estate := p.Estate()
 	m := &c.Maintenance
 	for _, a := range p.ServiceData.Attempts {
 		if a.Member == m.Member {
@@ -106,10 +103,10 @@ func (s *Service) admit(c *fsm.MaintenanceEnter, p ledger.Picture) error {
 		soaks := up.Turn == nil && up.Phase == model.PhaseFinished
 		switch {
 		case !fsm.BarsMaintenance(up):
-		case soaks && (level < fsm.EstateLevel || lease.Reserves(up, m.Member)):
+		case soaks && lease.Reserves(up, m.Member):
 			return model.Problemf(model.Conflict, "%s is not completed, and would treat a restart as a failure: "+
 				"wait for its completion, or run `%s`", kind.Of(up).Name(up.Archive), kind.Command(up, "complete"))
-		case level < fsm.EstateLevel, p.Active(up, time.Now()) && (!m.Beside || kind.Of(up).MovesCluster):
+		case p.Active(up, time.Now()) && (!m.Beside || kind.Of(up).MovesCluster):
 			return model.Problemf(model.Conflict, "%s is in progress: wait for its end, or pause it with `theseus run pause %s`",
 				kind.Of(up).Name(up.Archive), up.ID)
 		default:

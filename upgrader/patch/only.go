@@ -5,7 +5,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -17,9 +16,6 @@ func (s *Service) checkOnly(ctx context.Context, p ledger.Picture, order model.H
 	switch {
 	case len(order.Packages) == 0 || order.Scheduled != nil:
 		return nil
-	case p.Cluster.Level < fsm.IdentityLevel:
-		return model.Problemf(model.Refused, "--only needs protocol level %d, and the cluster is at level %d: "+
-			"complete an upgrade of every member to this release", fsm.IdentityLevel, p.Cluster.Level)
 	case order.Offline:
 		return model.Problemf(model.Malformed, "--only cannot select from a package of debs: build one with only those debs")
 	case order.Security:

@@ -22,7 +22,4 @@ func TestStart_Only(t *testing.T) {
 		c.refused(c.tryStart(t.Context(), security, nil, "ann"), model.Malformed, "leave one out")
 		c.ok(c.tryStart(t.Context(), only("db"), nil, "ann"))
 	})
-	inCluster(t, fsm.EstateLevel, func(c *cluster) {
-		c.refused(c.tryStart(t.Context(), only("db"), nil, "ann"), model.Refused, "--only needs protocol level 10")
-	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // Patching says from the records whether the hosts are patched, what comes next, and whether a person is needed. Every
@@ -81,9 +80,6 @@ func (f facts) sortHosts() (o model.Patching) {
 }
 
 func (f facts) summary(o model.Patching) string {
-	if f.Cluster.Level < fsm.IdentityLevel {
-		return "unknown until the upgrade of Theseus is completed: see `theseus host list`"
-	}
 	parts := []string{fmt.Sprintf("%d of %s up to date", len(o.Current), model.Counted(len(f.Members), "host"))}
 	add := func(what string, names []string) {
 		if len(names) > 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestReliance(t *testing.T) {
-	inGuardedEstate(t, fsm.Level, func(c *cluster) {
+	inGuardedEstate(t, func(c *cluster) {
 		want := func(first, line string) {
 			t.Helper()
 			got, err := c.ScheduleReliance(t.Context(), model.PatchSchedule{Options: &model.PatchOptions{First: first}})

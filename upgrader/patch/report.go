@@ -31,7 +31,7 @@ func (s *Service) Report(ctx context.Context, q hostreport.Query) (r model.HostR
 	if r, err = hostreport.Begin(q, time.Now()); err != nil {
 		return r, err
 	}
-	p, err := s.lookAtEvidence()
+	p, err := s.Look()
 	if err != nil {
 		return r, err
 	}
@@ -76,15 +76,6 @@ func (s *Service) askChangelogs(ctx context.Context, members map[string]model.Me
 		}
 	}
 	calls.Wait()
-}
-
-func (s *Service) lookAtEvidence() (ledger.Picture, error) {
-	p, err := s.Look()
-	if err == nil && fsm.Gate(fsm.OpHostObserve, p.Cluster) != nil {
-		err = model.Problemf(model.Refused, "the cluster is at protocol level %d, which keeps no history of hosts: "+
-			"complete an upgrade of every member to this release", p.Cluster.Level)
-	}
-	return p, err
 }
 
 // selectSources returns the present and former hosts that a selector matches, and the members of the present ones.
@@ -208,9 +199,6 @@ func (all sources) traceFix(v *fsm.View, id string) (fix *hostreport.Fix, err er
 
 // Retention returns the bounds of the hosts' history, and its size.
 func (s *Service) Retention() (status model.RetentionStatus, err error) {
-	if _, err := s.lookAtEvidence(); err != nil {
-		return status, err
-	}
 	err = s.Records.View(func(v *fsm.View) (err error) {
 		status, err = v.Retention()
 		return err
@@ -220,9 +208,6 @@ func (s *Service) Retention() (status model.RetentionStatus, err error) {
 
 // SetRetention drops the records beyond the new bounds at once.
 func (s *Service) SetRetention(ctx context.Context, r model.Retention) error {
-	if _, err := s.lookAtEvidence(); err != nil {
-		return err
-	}
 	err := s.Propose(ctx, fsm.OpRetentionSet, r)
 	if errors.Is(err, fsm.ErrInvalid) {
 		return model.Problemf(model.Malformed, "the retention must be %d to %d days, and %d to %d MiB",

@@ -64,7 +64,7 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 	if err != nil {
 		return err
 	}
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return err
 	}
@@ -128,9 +128,6 @@ func sameSchedule(a, b model.PatchSchedule) bool {
 // RemoveSchedule removes the default patch schedule, if there is one. A patch that the schedule has already started
 // continues.
 func (s *Service) RemoveSchedule(ctx context.Context, by string) error {
-	if _, err := s.look(); err != nil {
-		return err
-	}
 	if err := s.Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{By: by}); !errors.Is(err, fsm.ErrNotFound) {
 		return err
 	}

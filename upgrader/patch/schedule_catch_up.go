@@ -11,9 +11,6 @@ import (
 // hostsBehind returns those of a schedule's other hosts that lack a proven update. A schedule that pauses for a person has none,
 // since only its regular patch asks.
 func (s scheduleFacts) hostsBehind(f turn.ProofFacts) (ids []string, err error) {
-	if !turn.ProofsApply(f.Cluster) {
-		return s.behindAtLevel10(f.Picture), nil
-	}
 	if len(s.first) == 0 || s.Options.HoldAfter > 0 {
 		return nil, nil
 	}
@@ -63,10 +60,7 @@ func (o opening) catchUp(f turn.ProofFacts) ([]choice, error) {
 	if len(behind) == 0 {
 		return nil, err
 	}
-	patch := model.ScheduledPatch{Purpose: model.PatchCatchUp}
-	if turn.ProofsApply(o.Cluster) {
-		patch.First, patch.Bake = o.schedule.first, o.schedule.Options.Bake
-		patch.RequireApproval = o.schedule.Options.RequireApproval
-	}
+	patch := model.ScheduledPatch{Purpose: model.PatchCatchUp, First: o.schedule.first, Bake: o.schedule.Options.Bake,
+		RequireApproval: o.schedule.Options.RequireApproval}
 	return []choice{{patch, behind}}, nil
 }

@@ -18,7 +18,7 @@ import (
 // followSchedule gives the open runs of a schedule its present window, hosts and options.
 func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedule) error {
 	p, err := s.Look()
-	if err != nil || fsm.Gate(fsm.OpRunAmend, p.Cluster) != nil {
+	if err != nil {
 		return err
 	}
 	for _, up := range p.Runs() {

@@ -2,21 +2,11 @@ package patch
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
-
-// behindAtLevel10 returns no host while one that has the proven versions is unhealthy, since they may be the cause.
-func (s scheduleFacts) behindAtLevel10(p ledger.Picture) []string {
-	ill := func(id string) bool { return hasIllService(p.Members[id]) }
-	if len(s.progress.Proven) == 0 || slices.ContainsFunc(slices.Concat(s.first, s.progress.Reached), ill) {
-		return nil
-	}
-	return those(s.others, func(id string) bool { return !slices.Contains(s.progress.Reached, id) })
-}
 
 // lastAttempt returns the last attempt of a schedule, with the fields that protocol level 10 has kept elsewhere.
 func (s scheduleFacts) lastAttempt(p ledger.Picture) model.PatchAttempt {

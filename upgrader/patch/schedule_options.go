@@ -8,10 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/label"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -36,12 +34,6 @@ var scheduleName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 // checkScheduled refuses options that a start would refuse. It ignores the state of the hosts, which may
 // change before the window opens.
 func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
-	if schedule.HasOptions() && p.Cluster.Level < fsm.WholeHostLevel {
-		return tooNew("an option of the schedule other than --security", p.Cluster)
-	}
-	if timetext.IsMonthly(schedule.Window) && p.Cluster.Level < fsm.EstateLevel {
-		return tooNew("a monthly window", p.Cluster)
-	}
 	if schedule.Name != "" && !scheduleName.MatchString(schedule.Name) {
 		return model.Problemf(model.Malformed, "%.70q cannot name a schedule: use 1 to 63 ASCII letters, digits, - and _", schedule.Name)
 	}

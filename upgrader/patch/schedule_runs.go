@@ -94,7 +94,7 @@ func (s *Service) startScheduled(ctx context.Context, o opening, c choice) error
 // checkFitHosts checks a run, if need be without the hosts that would refuse it, which it then describes. They still count against
 // their groups. A first host that is enabled is never left out, because an earlier patch may have caused its finding.
 func (s *Service) checkFitHosts(ctx context.Context, o opening, c choice) (d control.Draft, leftOut []string, err error) {
-	if d, err = s.checkChoice(ctx, o, c); err != nil || o.Cluster.Level < fsm.IdentityLevel {
+	if d, err = s.checkChoice(ctx, o, c); err != nil {
 		return d, nil, err
 	}
 	c.hosts = nil
@@ -135,13 +135,9 @@ func (s *Service) checkChoice(ctx context.Context, o opening, c choice) (control
 		return control.Draft{}, model.Problemf(model.Refused, "%v: set the schedule again", err)
 	}
 	order.Only = c.hosts
-	if o.Cluster.Level >= fsm.IdentityLevel {
-		c.Schedule = schedule.Name
-		order.Scheduled = &c.ScheduledPatch
-	}
-	if o.Cluster.Level >= fsm.ServingLevel {
-		order.Scheduled.SetAt = o.schedule.Since
-	}
+	c.Schedule = schedule.Name
+	order.Scheduled = &c.ScheduledPatch
+	order.Scheduled.SetAt = o.schedule.Since
 	if c.Purpose != model.PatchCatchUp {
 		order.Continues = o.schedule.progress.Continues
 	}

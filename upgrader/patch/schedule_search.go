@@ -66,7 +66,7 @@ func pendingOn(v *fsm.View, name string) (pending []model.PackageChange, err err
 }
 
 func (o opening) searches(v *fsm.View) (all []choice, err error) {
-	if o.NoSearch || o.Failures >= fsm.SearchLimit || o.Cluster.Level < fsm.IdentityLevel {
+	if o.NoSearch || o.Failures >= fsm.SearchLimit {
 		return nil, nil
 	}
 	byHost, err := suspectsByHost(v, o.Members, o.schedule.first, o.now)

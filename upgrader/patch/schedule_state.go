@@ -61,7 +61,7 @@ func (s scheduleFacts) nextAttempt(p ledger.Picture, now time.Time) time.Time {
 		return opens
 	}
 	up := p.ByID(s.attempt.Upgrade)
-	if p.Cluster.Level < fsm.WholeHostLevel || !patch.Retriable(up) {
+	if !patch.Retriable(up) {
 		return s.nextFree(p, s.open.Until(opens))
 	}
 	failed := timetext.Stored(up.Since)

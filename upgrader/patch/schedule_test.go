@@ -133,7 +133,6 @@ func TestSchedule_Options(t *testing.T) {
 	set := func(c *cluster, o model.PatchOptions) error {
 		return c.SetSchedule(t.Context(), model.PatchSchedule{Window: "02:00-05:00 UTC", NoReboot: true, RestartOthers: true, Options: &o}, "eve")
 	}
-	inCluster(t, 8, func(c *cluster) { c.refused(set(c, model.PatchOptions{}), model.Refused, "needs protocol level 9") })
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.refused(set(c, model.PatchOptions{Probation: "soon"}), model.Malformed, "probation")
 		for _, name := range []string{"speed", "bake", ""} {
@@ -195,30 +194,26 @@ func TestSchedule_RetriesBeforeAnyTurn(t *testing.T) {
 }
 
 func TestSchedule_NoRetry(t *testing.T) {
-	for name, one := range map[string]struct {
-		level int
-		end   func(*cluster)
-	}{
-		"at level 8": {8, func(c *cluster) { c.failAt(2) }},
-		"after a turn": {fsm.Level, func(c *cluster) {
+	for name, end := range map[string]func(*cluster){
+		"after a turn": func(c *cluster) {
 			c.claim()
 			c.ok(c.GiveUp(t.Context(), "n1", "eve"))
 			c.failAt(2)
-		}},
-		"after unstage": {fsm.Level, func(c *cluster) {
+		},
+		"after unstage": func(c *cluster) {
 			c.failAt(2)
 			c.must(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: c.picture().Upgrade.ID})
-		}},
-		"of an operator's reboot": {fsm.Level, func(c *cluster) {
+		},
+		"of an operator's reboot": func(c *cluster) {
 			c.failAt(2)
 			c.ok(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
 			c.failAt(2)
-		}},
+		},
 	} {
-		inCluster(t, one.level, func(c *cluster) {
+		inCluster(t, fsm.Level, func(c *cluster) {
 			c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "02:00-05:00 UTC"}, "eve"))
 			c.poll(1, 2)
-			one.end(c)
+			end(c)
 			if before := c.poll(1, 1); c.poll(1, 4) != before {
 				t.Errorf("a retry %s", name)
 			}
@@ -287,7 +282,7 @@ func TestSchedule_NoCallWhileAnotherRunWorks(t *testing.T) {
 }
 
 func TestSetSchedule_StoresShortForms(t *testing.T) {
-	inCluster(t, fsm.IdentityLevel, func(c *cluster) {
+	inCluster(t, fsm.Level, func(c *cluster) {
 		for _, bake := range []string{"1 week", "168h"} {
 			options := &model.PatchOptions{First: "n1", Bake: bake}
 			c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "weekdays 2am-5am", Options: options}, "ann"))

@@ -114,7 +114,7 @@ func (o opening) missed() string {
 	regular := up == nil || patch.Purpose(up) == model.PatchRegular
 	failed := last.Refusal != "" || regular && couldNotBegin(up)
 	switch {
-	case o.Cluster.Level < fsm.ServingLevel, regular && !failed:
+	case regular && !failed:
 		return ""
 	case failed && last.Closes != o.Closes:
 		return cmp.Or(last.Missed, last.Closes)
@@ -139,9 +139,7 @@ func (o opening) refusalWait(earlier *model.Upgrade) *model.PatchWait {
 
 // recordRefusal records why the scheduled patch could not start. It sends at most one notification per opening of the window.
 func (s *Service) recordRefusal(ctx context.Context, o opening, attempt model.PatchAttempt, earlier *model.Upgrade) error {
-	if o.Cluster.Level >= fsm.ServingLevel {
-		attempt.Wait = o.refusalWait(earlier)
-	}
+	attempt.Wait = o.refusalWait(earlier)
 	c := fsm.PatchAttempt{Schedule: o.schedule.Name, Attempt: attempt}
 	switch last := o.schedule.Last; {
 	case last == nil || last.Closes != attempt.Closes:

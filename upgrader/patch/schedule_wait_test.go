@@ -28,7 +28,7 @@ func (c *cluster) wantCalls(want string) {
 }
 
 func TestRefusal_AcrossLevels(t *testing.T) {
-	for raisedOn := range 4 { // the day; 3 is never
+	for raisedOn := range 3 { // the day
 		inCluster(t, fsm.IdentityLevel, func(c *cluster) {
 			c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "02:00-05:00 UTC"}, "eve"))
 			c.found = []model.Finding{{Name: preflight.Unreachable, Severity: model.Hard, What: "all are down"}}

@@ -67,10 +67,6 @@ func (s *Service) PlanSetup(ctx context.Context, plan *estatefile.Plan, want mod
 	if err != nil {
 		return err
 	}
-	if p.Cluster.Level < fsm.ServingLevel {
-		return model.Problemf(model.Refused, "an estate file needs protocol level %d, and the cluster is at level %d: "+
-			"complete an upgrade of every member to this release", fsm.ServingLevel, p.Cluster.Level)
-	}
 	have, err := s.ExportSetup()
 	if err != nil {
 		return err

@@ -99,10 +99,6 @@ func TestSetup_Mistakes(t *testing.T) {
 		}
 		c.applyFile(c.exported(), true, "")
 	})
-	inCluster(t, fsm.IdentityLevel, func(c *cluster) {
-		_, err := c.planFile(labelsSection, false)
-		c.refused(err, model.Refused, "protocol level 11")
-	})
 }
 
 func TestSetup_MistakeHasLineOfKey(t *testing.T) {

@@ -15,14 +15,8 @@ import (
 
 // check builds the record of a run and collects its findings. order.Only holds names or IDs.
 func (s *Service) check(ctx context.Context, order model.HostRun, o control.StartRequest, by string) (a control.Draft, err error) {
-	if a.Picture, err = s.look(); err != nil {
+	if a.Picture, err = s.Look(); err != nil {
 		return a, err
-	}
-	if order.RestartOthers && a.Cluster.Level < fsm.WholeHostLevel {
-		return a, tooNew("--restart-others", a.Cluster)
-	}
-	if order.Undo && a.Cluster.Level < fsm.WholeHostLevel {
-		return a, tooNew("an undo", a.Cluster)
 	}
 	if err := s.checkOnly(ctx, a.Picture, order); err != nil {
 		return a, err
@@ -104,14 +98,11 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 		}
 		c := d.HostsStart()
 		if order.UndoOf != "" {
-			c.Suspects = s.Agents.PresentSuspects(ctx, d.Picture)
-		}
-		if order.UndoOf != "" && d.Cluster.Level >= fsm.ServingLevel {
-			entries, err := s.undoEntries(d.Upgrade, c.Suspects)
+			entries, err := s.undoEntries(d.Upgrade, s.Agents.PresentSuspects(ctx, d.Picture))
 			if err != nil {
 				return err
 			}
-			c.Withhold, c.Suspects = entries, nil
+			c.Withhold = entries
 		}
 		return s.Propose(ctx, fsm.OpHostsStart, c)
 	})

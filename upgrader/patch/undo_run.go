@@ -34,10 +34,6 @@ func (s *Service) installations(p ledger.Picture) (byHost map[string]patch.Recei
 // undoOfRun completes the request of `theseus run undo`, whose order.UndoOf may name any run of a patch. The undo takes the
 // hosts that the patch has reached, healthy or not, and reboots and restarts as the patch did.
 func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Options) (model.HostRun, model.Options, error) {
-	if p.Cluster.Level < fsm.IdentityLevel {
-		return order, o, model.Problemf(model.Refused, "the cluster is at protocol level %d, which cannot undo a run: "+
-			"use `theseus host undo`, or complete an upgrade of every member to this release", p.Cluster.Level)
-	}
 	byHost, all, err := s.installations(p)
 	if err != nil {
 		return order, o, err
@@ -107,7 +103,7 @@ func refuseEmptyUndo(all patch.Received, run string) error {
 // undoEntries returns the versions that the undo of a run withholds: none if an entry explains the fault already, else those
 // that present faults point to, or else the whole patch.
 func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChange) ([]model.Withheld, error) {
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return nil, err
 	}

@@ -30,14 +30,3 @@ func TestRunUndo_OutlastsHistory(t *testing.T) {
 		})
 	}
 }
-
-func TestRunUndo_Level10(t *testing.T) {
-	inCluster(t, fsm.IdentityLevel, func(c *cluster) {
-		end := c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a")})
-		c.must(fsm.OpTurnStep, end)
-		c.finish()
-		c.failTurn(model.HostWork{Packages: updatesOf("b")})
-		c.ok(c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, nil, "eve"))
-		c.wantEntries("[a=2 b=2]")
-	})
-}

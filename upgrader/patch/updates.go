@@ -20,10 +20,6 @@ import (
 // Updates returns the pending updates with the verdicts of patch.ProofRule, or only those of one package. It reads only the records.
 func (s *Service) Updates(name string, now time.Time) (model.HostUpdates, error) {
 	return turn.ReadProofFacts(s.Records, now, func(f turn.ProofFacts) (none model.HostUpdates, err error) {
-		if !turn.ProofsApply(f.Cluster) {
-			return none, model.Problemf(model.Refused, "the cluster is at protocol level %d, which keeps no record of updates: "+
-				"complete an upgrade of every member to this release", f.Cluster.Level)
-		}
 		if err := patch.CheckWithheld(model.PackageVersion{Package: name}); name != "" && err != nil {
 			return none, err
 		}

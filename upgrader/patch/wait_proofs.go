@@ -38,7 +38,7 @@ func (c *proofCache) read(f turn.ProofFacts, schedules []scheduleFacts) (proofFa
 	for _, s := range schedules {
 		first = local.AppendMissing(first, s.first...)
 	}
-	if !turn.ProofsApply(f.Cluster) || len(first) == 0 {
+	if len(first) == 0 {
 		return proofFacts{}, nil
 	}
 	c.Lock()

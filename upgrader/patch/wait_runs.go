@@ -13,7 +13,6 @@ import (
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/spec"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/patch/turn"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -60,7 +59,7 @@ func lostInReboot(p ledger.Picture, row model.Progress) bool {
 // needsRepair reports whether a failed host holds its schedule up. One that is lost in its reboot does not, unless it is a first
 // host: its whole patch is withheld, so it counts like any host that is down.
 func needsRepair(p ledger.Picture, up *model.Upgrade, row model.Progress) bool {
-	merelyDown := lostInReboot(p, row) && !slices.Contains(up.Options.First, row.ID) && p.Cluster.Level >= fsm.IdentityLevel
+	merelyDown := lostInReboot(p, row) && !slices.Contains(up.Options.First, row.ID)
 	return patch.Kind.LeftIll(row) && !merelyDown
 }
 

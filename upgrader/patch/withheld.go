@@ -162,13 +162,9 @@ func (s *Service) AllowRun(ctx context.Context, id string) error {
 
 // lookFor is like look for a request that withholds or allows a version.
 func (s *Service) lookFor(one model.PackageVersion) (ledger.Picture, error) {
-	p, err := s.look()
+	p, err := s.Look()
 	if err != nil {
 		return p, err
-	}
-	if err := fsm.Gate(fsm.OpWithhold, p.Cluster); err != nil {
-		return p, model.Problemf(model.Refused, "the cluster is at protocol level %d, which withholds no versions: "+
-			"complete an upgrade of every member to this release", p.Cluster.Level)
 	}
 	return p, patch.CheckWithheld(one)
 }

@@ -46,10 +46,6 @@ func TestWithhold_BadInput(t *testing.T) {
 		c.refused(err, model.NotFound, "no host has the package bd (no answer from n3) (did you mean db?)")
 		c.wantWithheld("[]")
 	})
-	inCluster(t, fsm.EstateLevel, func(c *cluster) {
-		_, err := c.withhold("db", "", "x")
-		c.refused(err, model.Refused, "protocol level 9")
-	})
 }
 
 func TestAllow_LeavesOpenPatch(t *testing.T) {

@@ -64,10 +64,8 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 		r.Archive = ""
 	}
 	kind.Of(&u).AddToReceipt(&u, &r)
-	if p.Cluster.Level >= fsm.ServingLevel {
-		r.Ignored = overridesOf(u.Options)
-		r.Alerts = u.Options.Alerts
-	}
+	r.Ignored = overridesOf(u.Options)
+	r.Alerts = u.Options.Alerts
 	if u.NoReturn != nil {
 		r.NoReturn = u.NoReturn.At
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -47,7 +46,7 @@ func (p plan) sameRun(q plan) bool { return p.upgrade == q.upgrade && p.run == q
 // planOf returns the plan for member self. open reports whether the run's window is open.
 func planOf(p ledger.Picture, self string, open bool) plan {
 	up := p.Record()
-	if up == nil || up.Member(self) == nil || fsm.Gate(fsm.OpUpgradeProbed, p.Cluster) != nil {
+	if up == nil || up.Member(self) == nil {
 		return plan{}
 	}
 	made := plan{upgrade: up.ID, run: up.Runs, every: probeInterval(up, open), report: scaled(reportEvery, up)}

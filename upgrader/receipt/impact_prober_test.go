@@ -341,11 +341,6 @@ func TestProbeInterval(t *testing.T) {
 	if made := planOf(picture(many), "n1", true); made.report != reportEvery*100/baseSize {
 		t.Errorf("a hundred members report every %s", made.report)
 	}
-	old := picture(sample.Rollout())
-	old.Cluster.Level = fsm.FirstLevel
-	if made := planOf(old, "n1", true); made.every != 0 || len(made.members) != 0 {
-		t.Errorf("probes are planned below their protocol level: %+v", made)
-	}
 }
 
 // A long outage must not keep the other members busy.

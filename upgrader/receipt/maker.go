@@ -85,7 +85,7 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 // look returns an upgrade whose outcome has no receipt, or nil. past is the key of the newest history entry.
 func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err error) {
 	err = m.Records.View(func(v *fsm.View) error {
-		if p, err = ledger.Read(v); err != nil || fsm.Gate(fsm.OpReceiptPut, p.Cluster) != nil {
+		if p, err = ledger.Read(v); err != nil {
 			return err
 		}
 		ended, newest, err := fsm.Past{View: v}.Since(m.past)
@@ -127,13 +127,10 @@ func (m *Maker) make(ctx context.Context, p ledger.Picture, u model.Upgrade) err
 	if err != nil {
 		return err
 	}
-	c := fsm.ReceiptPut{Number: r.Number, Upgrade: r.Upgrade, Outcome: r.Outcome, Receipt: signed}
-	if p.Cluster.Level >= fsm.EstateLevel {
-		c.Idle = fsm.ChangedNothing(&u)
-		c.Receipt, c.Packed, err = evidence.Pack(signed)
-		if err != nil {
-			return err
-		}
+	c := fsm.ReceiptPut{Number: r.Number, Upgrade: r.Upgrade, Outcome: r.Outcome, Idle: fsm.ChangedNothing(&u)}
+	c.Receipt, c.Packed, err = evidence.Pack(signed)
+	if err != nil {
+		return err
 	}
 	return ledger.IgnoreConflict(m.Propose(ctx, fsm.OpReceiptPut, c))
 }

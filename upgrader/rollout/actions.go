@@ -207,11 +207,7 @@ func TurnBack(v Situation) Action {
 	if v.U.Rollback == "" && v.Level >= fsm.WayBackLevel {
 		c.Cause = v.failure()
 	}
-	op := fsm.OpRollbackBegin
-	if !v.mayWrite(op) {
-		op = fsm.OpUpgradeRevert
-	}
-	return Action{Op: op, Body: c}
+	return Action{Op: fsm.OpRollbackBegin, Body: c}
 }
 
 // rowsToRevert returns the keys of the rows that no longer run their original image. It includes hosts that have
@@ -264,17 +260,12 @@ func correctStep(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeCorrect, Body: fsm.UpgradeCorrect{ID: v.U.ID, Member: p.ID, From: p.Step, To: to, Reason: reason, Note: note}}
 }
 
-// rejectCanary reverts the canary and records its build as bad. If the protocol level is too low for that
-// command, it only marks the canary as failed.
+// rejectCanary reverts the canary and records its build as bad.
 func rejectCanary(v Situation) Action {
 	const reason = "does not work"
 	id := v.U.Proof.Member
-	if v.mayWrite(fsm.OpUpgradeUnfit) {
-		return Action{Op: fsm.OpUpgradeUnfit, Body: fsm.UpgradeUnfit{ID: v.U.ID, Member: id, Why: strings.Join(v.U.Proof.Findings, "; "),
-			Note: fmt.Sprintf("%s: %s %s %s", v.name(id), v.U.Archive.Version, reason, Unfit)}}
-	}
-	return Action{Op: fsm.OpUpgradeCorrect, Body: fsm.UpgradeCorrect{ID: v.U.ID, Member: id, From: model.StepDone, To: model.StepFailed,
-		Reason: reason, Note: fmt.Sprintf("%s: %s: %s", v.name(id), model.StepFailed, reason)}}
+	return Action{Op: fsm.OpUpgradeUnfit, Body: fsm.UpgradeUnfit{ID: v.U.ID, Member: id, Why: strings.Join(v.U.Proof.Findings, "; "),
+		Note: fmt.Sprintf("%s: %s %s %s", v.name(id), v.U.Archive.Version, reason, Unfit)}}
 }
 
 func rejoin(v Situation) Action {

@@ -234,12 +234,12 @@ func TestNext_Targets(t *testing.T) {
 		{"rollback: the new version does not raise the floor", sample.Reverting("n1", "n3"), upgraded("n1", "n1", "n3").leading().floor("1.0.0").tried(3), "", Survey, "n3"},
 
 		// Starting a rollback.
-		{"rollback requested while rolling", sample.Asking(sample.Proved(first()), asked), upgraded("n1", "n2").leading(), fsm.OpUpgradeRevert, "", "n2"},
-		{"rollback requested while checking", sample.Asking(sample.Asking(sample.Rollout(), phase(model.PhaseChecking)), asked), observedWithVersions("n1").leading(), fsm.OpUpgradeRevert, "", ""},
-		{"rollback requested while verifying", sample.Asking(sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), phase(model.PhaseVerifying)), asked), upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0"), fsm.OpUpgradeRevert, "", "n1 n2 n3"},
-		{"rollback requested after finishing", sample.Asking(sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), phase(model.PhaseFinished)), asked), upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0"), fsm.OpUpgradeRevert, "", "n1 n2 n3"},
-		{"rollback requested after a failure", sample.Asking(sample.Asking(first(), phase(model.PhaseFailed)), asked), upgraded("n1", "n2").leading(), fsm.OpUpgradeRevert, "", "n2"},
-		{"an excluded member is not reverted", sample.Asking(sample.Asking(sample.At(first(), model.StepExcluded, "n3"), phase(model.PhaseRolling)), asked), upgraded("n1", "n2", "n3").leading(), fsm.OpUpgradeRevert, "", "n2"},
+		{"rollback requested while rolling", sample.Asking(sample.Proved(first()), asked), upgraded("n1", "n2").leading(), fsm.OpRollbackBegin, "", "n2"},
+		{"rollback requested while checking", sample.Asking(sample.Asking(sample.Rollout(), phase(model.PhaseChecking)), asked), observedWithVersions("n1").leading(), fsm.OpRollbackBegin, "", ""},
+		{"rollback requested while verifying", sample.Asking(sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), phase(model.PhaseVerifying)), asked), upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0"), fsm.OpRollbackBegin, "", "n1 n2 n3"},
+		{"rollback requested after finishing", sample.Asking(sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), phase(model.PhaseFinished)), asked), upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0"), fsm.OpRollbackBegin, "", "n1 n2 n3"},
+		{"rollback requested after a failure", sample.Asking(sample.Asking(first(), phase(model.PhaseFailed)), asked), upgraded("n1", "n2").leading(), fsm.OpRollbackBegin, "", "n2"},
+		{"an excluded member is not reverted", sample.Asking(sample.Asking(sample.At(first(), model.StepExcluded, "n3"), phase(model.PhaseRolling)), asked), upgraded("n1", "n2", "n3").leading(), fsm.OpRollbackBegin, "", "n2"},
 		{"a turn that is not claimed is withdrawn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepWaiting), asked), observedWithVersions("n1").leading(), fsm.OpTurnWithdraw, "", "n2"},
 		{"no claim after a rollback request", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepWaiting), asked), observedWithVersions("n2").armed(), "", "", ""},
 		{"a stop overrides a rollback request", sample.Asking(sample.Asking(sample.Asking(sample.Rollout(), phase(model.PhaseChecking)), asked), stop), observedWithVersions("n1").leading(), fsm.OpUpgradeClear, "", ""},
@@ -247,10 +247,10 @@ func TestNext_Targets(t *testing.T) {
 
 		// Failures.
 		{"a failed member fails the upgrade", sample.At(sample.Rollout(), model.StepFailed, "n2"), observedWithVersions("n1").leading(), fsm.OpUpgradeMove, "", "failed"},
-		{"a failed member starts an automatic rollback", sample.Asking(sample.At(sample.Done(sample.Rollout(), "n3"), model.StepFailed, "n2"), orBack), upgraded("n1", "n3").leading(), fsm.OpUpgradeRevert, "", "n3"},
-		{"diverged records start an automatic rollback", sample.Asking(sample.Proved(first()), orBack), upgraded("n1", "n2").leading().differing(), fsm.OpUpgradeRevert, "", "n2"},
+		{"a failed member starts an automatic rollback", sample.Asking(sample.At(sample.Done(sample.Rollout(), "n3"), model.StepFailed, "n2"), orBack), upgraded("n1", "n3").leading(), fsm.OpRollbackBegin, "", "n3"},
+		{"diverged records start an automatic rollback", sample.Asking(sample.Proved(first()), orBack), upgraded("n1", "n2").leading().differing(), fsm.OpRollbackBegin, "", "n2"},
 		{"a grant timeout fails the upgrade", sample.Rollout(), observedWithVersions("n1").leading().after(time.Hour), fsm.OpUpgradeMove, "", "failed"},
-		{"a grant timeout starts an automatic rollback", sample.Asking(sample.Proved(first()), orBack), upgraded("n1", "n2").leading().after(time.Hour), fsm.OpUpgradeRevert, "", "n2"},
+		{"a grant timeout starts an automatic rollback", sample.Asking(sample.Proved(first()), orBack), upgraded("n1", "n2").leading().after(time.Hour), fsm.OpRollbackBegin, "", "n2"},
 
 		// Recorded steps that contradict the running image (S5).
 		{"a done member on its old image waits again", sample.Proved(first()), observedWithVersions("n1").leading(), fsm.OpUpgradeCorrect, "", "n2 waiting"},
@@ -283,7 +283,7 @@ func TestNext_Targets(t *testing.T) {
 		{"paused, a turn that is not claimed is withdrawn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepWaiting), paused), observedWithVersions("n1").leading(), fsm.OpTurnWithdraw, "", "n2"},
 		{"paused, a claimed turn continues", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepClaimed), paused), observedWithVersions("n2"), fsm.OpTurnStep, "", "n2 draining"},
 		{"paused, a rollback waits too", sample.Asking(sample.Reverting("n2"), paused), upgraded("n1", "n2").leading().withAnswers("n3"), "", "", ""},
-		{"paused, a rollback can be requested", sample.Asking(sample.Asking(first(), paused), asked), upgraded("n1", "n2").leading(), fsm.OpUpgradeRevert, "", "n2"},
+		{"paused, a rollback can be requested", sample.Asking(sample.Asking(first(), paused), asked), upgraded("n1", "n2").leading(), fsm.OpRollbackBegin, "", "n2"},
 
 		{"S13 no completion while a late member is on probation", sample.Asking(sample.Asking(sample.ProbationOf("n2"), phase(model.PhaseFinished)), func(u *model.Upgrade) { sample.Done(u, "n1", "n3") }), upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0"), "", "", ""},
 

@@ -9,7 +9,6 @@ import (
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/spec"
-	"github.com/theseusd/theseus/store/fsm"
 )
 
 // Attempts limits a member's swaps in one run. More than one is allowed so that an unrelated crash does not
@@ -110,11 +109,6 @@ func (v Situation) is(r role) bool {
 		return v.turn != nil && v.turn.Member == v.Me
 	}
 	return true
-}
-
-// mayWrite reports whether every member can read a command.
-func (v Situation) mayWrite(op fsm.Op) bool {
-	return fsm.Gate(op, model.Cluster{Version: v.Gate, Level: v.Level}) == nil
 }
 
 func (v Situation) kind() *spec.Kind { return kind.Of(v.U) }

@@ -86,6 +86,6 @@ func stallTimedOut(v Situation) bool {
 func pauseStalled(v Situation) Action {
 	why := "no progress for " + Span(StallOf(v.U, v.Job.Action))
 	return Action{Op: fsm.OpJobPace, Body: fsm.JobPace{ID: v.Job.ID, Rate: v.Job.Migration.Rate, Paused: StalledBy + why,
-		Stalled: fsm.TypedState(model.Cluster{Level: v.Level}),
+		Stalled: true,
 		Note:    "paused automatically: " + why + "; other writes are accepted again"}}
 }

@@ -10,11 +10,14 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/node"
+	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // oldCluster is the leader n1 of three members with old data. The other two have reported the new version.
 type oldCluster struct {
+	nodetest.NoCluster
 	*store.Store
 	t      *testing.T
 	levels map[string]int
@@ -59,7 +62,7 @@ func (c *oldCluster) commit(op fsm.Op, body any) {
 }
 
 func (c *oldCluster) look() ledger.Picture {
-	p, err := ledger.Ledger{Records: c}.Look()
+	p, err := ledger.Look(c)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -73,7 +76,7 @@ func (c *oldCluster) stage(up *model.Upgrade) {
 
 func (c *oldCluster) raise() error {
 	self := model.Member{ID: "n1", Version: "1.8.0", Image: "sha256:this"}
-	return Raiser{Self: self, Records: c, Cluster: c, Waits: func(string) {}}.Raise(c.t.Context())
+	return Raiser{Node: &node.Node{Self: self, Records: c, Cluster: c}, Waits: func(string) {}}.Raise(c.t.Context())
 }
 
 func TestRaise_ChangesNothingWithoutEveryMember(t *testing.T) {
@@ -145,7 +148,7 @@ func TestRaise_ClosesUpgradeOfTheseus(t *testing.T) {
 
 // fate says what has become of an upgrade.
 func (c *oldCluster) fate(id string) string {
-	p, err := ledger.Ledger{Records: c}.WithPast(c.look(), func(model.Member) bool { return true })
+	p, err := ledger.WithPast(c, c.look(), func(model.Member) bool { return true })
 	up := p.ByID(id)
 	switch {
 	case err != nil:

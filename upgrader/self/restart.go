@@ -94,9 +94,6 @@ func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
 	if err != nil {
 		return err
 	}
-	if fsm.Gate(fsm.OpServiceRestart, p.Cluster) != nil {
-		return model.Problemf(model.Refused, "a rolling restart needs protocol level 7, and the cluster is at %d: complete an upgrade of every member to this release, or restart the members with their supervisor", p.Cluster.Level)
-	}
 	if err := upgrading(p); err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func (r *run) all(ctx context.Context) error {
 		return err
 	}
 	if r.at.last == "" {
-		if err := r.check(ctx, ignoresQuorum(r.progress.Job(), p.Cluster)); err != nil {
+		if err := r.check(ctx, r.progress.Job().IgnoreQuorum); err != nil {
 			return err
 		}
 		r.progress.Log("the settings of every member are valid")

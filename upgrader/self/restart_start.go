@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
@@ -13,10 +12,6 @@ import (
 type RestartJobs interface {
 	Create(ctx context.Context, c fsm.JobMake) (model.Job, error)
 	Cancel(ctx context.Context, id, by string) (model.Job, error)
-}
-
-func ignoresQuorum(j model.Job, cluster model.Cluster) bool {
-	return j.IgnoreQuorum || !fsm.TypedState(cluster) && legacy.IgnoresQuorum(j)
 }
 
 // Start creates the restart job if every member is able to restart. The job replaces an earlier one that
@@ -40,13 +35,9 @@ func (r *Restarter) Start(ctx context.Context, runner RestartJobs, by string, ig
 			return model.Job{}, err
 		}
 	}
-	p, err := r.Look()
-	if err != nil {
-		return model.Job{}, err
-	}
-	c := fsm.JobMake{Action: RestartAction, By: by, Reason: "asked for by " + by, IgnoreQuorum: ignoreQuorum && fsm.TypedState(p.Cluster)}
+	c := fsm.JobMake{Action: RestartAction, By: by, Reason: "asked for by " + by, IgnoreQuorum: ignoreQuorum}
 	if ignoreQuorum {
-		c.Reason = legacy.WithoutQuorum + c.Reason
+		c.Reason = "ignoring the quorum, " + c.Reason
 	}
 	return runner.Create(ctx, c)
 }

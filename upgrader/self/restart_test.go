@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -155,15 +154,11 @@ func TestRun_RestartOrderAndRefusals(t *testing.T) {
 		"observers first, leader last": {func(*world, *restartNode) {}, "d b c a", ""},
 		"typo":                         {func(_ *world, b *restartNode) { b.problems = []string{"typo"} }, "", "b: typo"},
 		"member down":                  {func(_ *world, b *restartNode) { b.down = true }, "", "b: does not answer"},
-		"older protocol":               {func(w *world, _ *restartNode) { w.picture.Cluster.Level = 6 }, "", "level 7"},
 		"upgrade runs":                 {func(w *world, _ *restartNode) { w.picture.Upgrade = upgrade }, "", "in progress"},
 		"two voters":                   {func(w *world, _ *restartNode) { w.voters = w.voters[:2] }, "", "--ignore quorum"},
 		"two voters, accepted":         {func(w *world, _ *restartNode) { w.voters, w.job.IgnoreQuorum = w.voters[:2], true }, "d b c a", ""},
-		"accepted at level 7": {func(w *world, _ *restartNode) {
-			w.voters, w.job.Reason, w.picture.Cluster.Level = w.voters[:2], legacy.WithoutQuorum, 7
-		}, "d b c a", ""},
 		"a reason accepts nothing": {func(w *world, _ *restartNode) {
-			w.voters, w.job.Reason, w.picture.Cluster.Level = w.voters[:2], legacy.WithoutQuorum, 8
+			w.voters, w.job.Reason = w.voters[:2], "ignoring the quorum, "
 		}, "", "--ignore quorum"},
 		"does not start":               {func(_ *world, b *restartNode) { b.dies = true }, "d b", "b is not back after 5m"},
 		"hook fails":                   {func(_ *world, b *restartNode) { b.hook = func() error { return errors.New("hook") } }, "d", "keeps serving: hook"},

@@ -128,7 +128,7 @@ func (r *Restarter) checkCanRestart(ctx context.Context, a restartTry) error {
 		return err
 	case j == nil || attemptOf(*j) != a:
 		return errors.New("its turn was withdrawn")
-	case !rollout.CanSpareVoter(len(r.Cluster.Voters())) && !ignoresQuorum(*j, p.Cluster):
+	case !rollout.CanSpareVoter(len(r.Cluster.Voters())) && !j.IgnoreQuorum:
 		return errors.New("the cluster has fewer than three voters now")
 	}
 	if problems := r.Daemon.Check(); len(problems) > 0 {

@@ -10,7 +10,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
 	"github.com/theseusd/theseus/upgrader/agent/step"
@@ -171,7 +170,7 @@ func (t *turn) failRevert(ctx context.Context, reason string) error {
 		return row.Service == t.Build.Name && row.ID != t.Self.ID && row.Step == model.StepReverting && answered && !healthy
 	}
 	if t.Journal.Stage != journal.StageFailedEarly && slices.ContainsFunc(t.Upgrade.Members, waits) {
-		return step.Ending{To: model.StepReverted, Reason: rollout.RevertedUnhealthy, LeftUnhealthy: fsm.TypedState(t.Picture.Cluster)}
+		return step.Ending{To: model.StepReverted, Reason: rollout.RevertedUnhealthy, LeftUnhealthy: true}
 	}
 	return t.end(model.StepFailed, "could not be reverted: "+reason)
 }

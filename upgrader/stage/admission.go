@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
-	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
@@ -70,9 +69,6 @@ func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archiv
 	if err := checkCompatible(p, a); err != nil {
 		return a, err
 	}
-	if fsm.GateDebVersions(p.Cluster) != nil {
-		a.Services = service.WithoutDebs(a.Services)
-	}
 	return a, c.Members.CanTake(ctx, p, a)
 }
 
@@ -103,46 +99,15 @@ func withFacts(a model.Archive, facts staging.Facts) model.Archive {
 
 // checkCompatible refuses a package that the members may not be upgraded to.
 func checkCompatible(p ledger.Picture, a model.Archive) error {
-	if a.Hosts != nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
-		return model.Problemf(model.Refused, "this is a package of debs, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", p.Cluster.Level)
-	}
-	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
-		return model.Problemf(model.Refused, "%s is a package of services, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
-	}
-	for _, b := range a.Services {
-		if (manifest.WideVersion(b.Version, b.From) || manifest.WideVersion(a.Version, "")) && fsm.GateDebVersions(p.Cluster) != nil {
-			return model.Problemf(model.Refused, "the package of %s has a \"version\" or \"from\" value that protocol level %d of this cluster cannot read: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
-		}
-	}
 	if a.OfServices() && len(a.Migrations) > 0 && p.Cluster.Level < fsm.WayBackLevel {
 		return model.Problemf(model.Refused, "the package of %s has migrations, which this cluster's protocol "+
 			"level %d does not support: first complete an upgrade of theseusd to this release",
 			a.Title(), p.Cluster.Level)
 	}
-	if err := fsm.GateCommands(a.Services, p.Cluster); err != nil {
-		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)
-	}
-	if err := fsm.GateRequirements(a, p.Cluster); err != nil {
-		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)
-	}
 	if reasons := Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
 	}
-	if err := checkOrderKnown(p, a); err != nil {
-		return err
-	}
-	if a.Rules != nil && len(a.Rules.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
-		return model.Problemf(model.Refused, "the package of %s uses \"requires.migrations\", which this "+
-			"cluster's protocol level %d does not support: build the package without it, "+
-			"or first complete an upgrade of theseusd to this release", a.Version, p.Cluster.Level)
-	}
-	for _, m := range a.Migrations {
-		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {
-			return model.Problemf(model.Refused, "migration %s of the package of %s uses \"stall\" or \"undo\", which this cluster's protocol level %d does not support: build the package without them, or first complete an upgrade that has no such migration",
-				m.Name, a.Version, p.Cluster.Level)
-		}
-	}
-	return nil
+	return checkOrderKnown(p, a)
 }
 
 // checkOrderKnown refuses a step between two versions of a service that the members of the cluster's protocol level

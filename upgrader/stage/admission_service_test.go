@@ -9,22 +9,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Members at protocol level 7 cannot read a manifest with non-semver versions.
-func TestCheckCompatible_NonSemverVersions(t *testing.T) {
-	for _, c := range []struct {
-		version, from string
-		opens         int
-	}{{"9.2.1", ">= 9", 7}, {"9.2p1", "", 8}, {"42", "*", 8}, {"9.3", ">= 9.1p1", 8}} {
-		a := model.Archive{Service: "app", Version: c.version, Services: []model.ServiceBuild{{Name: "app", Version: c.version, From: c.from, Image: "new"}}}
-		for _, level := range []int{7, 8} {
-			p := ledger.Picture{Cluster: model.Cluster{Level: level}, Members: map[string]model.Member{"1": {Services: []model.Instance{{Service: "app", Version: "9.2"}}}}}
-			if err := checkCompatible(p, a); (err == nil) != (level >= c.opens) || err != nil && !strings.Contains(err.Error(), "protocol level 7") {
-				t.Errorf("%+v at level %d: %v", c, level, err)
-			}
-		}
-	}
-}
-
 func TestCheckCompatible_Prereleases(t *testing.T) {
 	for _, c := range []struct {
 		running, next string
@@ -45,18 +29,5 @@ func TestCheckCompatible_Prereleases(t *testing.T) {
 		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%+v: %v", c, err)
 		}
-	}
-}
-
-func TestCheckCompatible_Requirements(t *testing.T) {
-	a := model.Archive{Service: "app", Version: "1.0.1", Rules: &model.Rules{Memory: 1 << 30},
-		Services: []model.ServiceBuild{{Name: "app", Version: "1.0.1", Image: "new"}}}
-	members := map[string]model.Member{"1": {Services: []model.Instance{{Service: "app", Version: "1.0.0"}}}}
-	if err := checkCompatible(ledger.Picture{Cluster: model.Cluster{Level: 12}, Members: members}, a); err != nil {
-		t.Error(err)
-	}
-	err := checkCompatible(ledger.Picture{Cluster: model.Cluster{Level: 11}, Members: members}, a)
-	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "the field requires of app 1.0.1") {
-		t.Errorf("at level 11: %v", err)
 	}
 }

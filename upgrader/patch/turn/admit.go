@@ -90,7 +90,7 @@ type renewal struct {
 }
 
 func (t *turn) follows() bool {
-	return ProofsApply(t.Picture.Cluster) && FollowsProofs(t.Upgrade, t.Self.ID) && len(t.work.Packages) > 0
+	return FollowsProofs(t.Upgrade, t.Self.ID) && len(t.work.Packages) > 0
 }
 
 // renewFacts asks the repositories and the first hosts before a turn. It returns an error, so that the turn waits, while one is ill.

@@ -211,7 +211,7 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 			same = false
 		}
 	}
-	if same || p.Cluster.Level < fsm.IdentityLevel {
+	if same {
 		return len(waits) == 0, nil
 	}
 	return false, w.Propose(ctx, fsm.OpRunBake, c)
@@ -228,9 +228,6 @@ func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
 				continue
 			}
 			h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))
-			if !ProofsApply(p.Cluster) {
-				return []model.BakeWait{h.BakeWait}
-			}
 			h.Since = waitingSince(p.Upgrade.Bake, cause)
 			all = append(all, h.BakeWait)
 		}
@@ -253,7 +250,7 @@ func (a *Agent) failBake(ctx context.Context, p ledger.Picture, id, why string, 
 	reason := "during the bake: " + ledger.Brief(errors.New(why))
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Member: id, Reason: reason,
 		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}
-	if p.Cluster.Level >= fsm.IdentityLevel && patch.Updates(up) {
+	if patch.Updates(up) {
 		blame, err := a.blameBake(ctx, p, id, q)
 		if err != nil { // the clock stands for the fault, which calls a person after the deadline
 			a.Log.Warn("could not find the suspects of a fault in a bake; retrying", "host", p.Members[id].Name, "error", err)

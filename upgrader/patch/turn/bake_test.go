@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -13,12 +12,7 @@ func TestBakeWaits_EachHost(t *testing.T) {
 	found := []firstHost{{BakeWait: model.BakeWait{Member: "1", Cause: model.BakeSilent}},
 		{BakeWait: model.BakeWait{Member: "2", Cause: model.BakeStopped}}, {BakeWait: model.BakeWait{Member: "3", Cause: model.BakeDisturbed}}}
 	p := ledger.Picture{Upgrade: &model.Upgrade{Bake: &model.Bake{Wait: &model.BakeWait{Member: "1", Cause: model.BakeSilent, Since: earlier}}}}
-	p.Cluster.Level = fsm.ServingLevel
 	if got := bakeWaits(p, found); len(got) != 2 || got[0].Member != "2" || got[0].Since <= earlier || got[1].Since != earlier {
 		t.Errorf("got %+v", got)
-	}
-	p.Cluster.Level = fsm.IdentityLevel
-	if got := bakeWaits(p, found); len(got) != 1 || got[0].Since != "" {
-		t.Errorf("at level 10, got %+v", got)
 	}
 }

@@ -37,7 +37,7 @@ func judgeWaiting(up *model.Upgrade, f ProofFacts) (map[string][]judged, error) 
 func (a *Agent) bakedEarlier(id string, waived bool) (time.Duration, error) {
 	return ReadProofFacts(a.Records, time.Now(), func(f ProofFacts) (time.Duration, error) {
 		up := f.ByID(id)
-		if !ProofsApply(f.Cluster) || !patch.Updates(up) || up.Bake == nil {
+		if !patch.Updates(up) || up.Bake == nil {
 			return 0, nil
 		}
 		hadTurn := slices.ContainsFunc(spec.FirstHosts(up), func(row model.Progress) bool { return row.Step != model.StepSkipped })
@@ -85,9 +85,6 @@ func (a *Agent) bakingHere(q planRequest) ([]model.PackageVersion, error) {
 
 // provenFor returns, by package, the versions that had passed a bake of a schedule on a host like this one, apart from open bakes.
 func (a *Agent) provenFor(schedule string, s model.HostStatus) (map[string]string, error) {
-	if p, err := a.Look(); err != nil || !ProofsApply(p.Cluster) {
-		return a.provenAtLevel10(schedule, s)
-	}
 	return ReadProofFacts(a.Records, time.Now(), func(f ProofFacts) (map[string]string, error) {
 		i := slices.IndexFunc(f.Schedules, func(s model.PatchScheduleStatus) bool { return s.Name == schedule })
 		if i < 0 {

@@ -54,7 +54,7 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
 	up := p.Upgrade
 	switch {
-	case p.Cluster.Level < fsm.IdentityLevel || !patch.Updates(up):
+	case !patch.Updates(up):
 		return false
 	case patch.Purpose(up) != "":
 		return noUpdates || !slices.Contains(up.Options.First, member)
@@ -67,7 +67,7 @@ func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
 func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, error) {
 	up := p.Upgrade
 	q := requestOf(up)
-	if ProofsApply(p.Cluster) && patch.Updates(up) {
+	if patch.Updates(up) {
 		q.run = up
 		if err := a.lookBeforeFreeze(ctx, up); err != nil {
 			return nil, err

@@ -141,7 +141,7 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 	for _, other := range p.Others {
 		for _, row := range rows {
 			held := other.Member(row.ID)
-			obeysRule := ProofsApply(p.Cluster) && FollowsProofs(p.Upgrade, row.ID)
+			obeysRule := FollowsProofs(p.Upgrade, row.ID)
 			if !spec.Baking(other) || held == nil || held.Host == nil || obeysRule {
 				continue
 			}

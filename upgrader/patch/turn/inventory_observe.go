@@ -110,17 +110,9 @@ func (w *Inventory) RecordNow(ctx context.Context) {
 // observeHost refreshes the host's state, and records it if it is new. It returns fsm.ErrConflict if a turn came between.
 // observed reports whether the record is up to date.
 func (w *Inventory) observeHost(ctx context.Context) (changes []model.HostChange, observed bool, err error) {
-	var old evidence.Host
-	var cluster model.Cluster
-	err = w.Records.View(func(v *fsm.View) (err error) {
-		if cluster, err = v.Cluster(); err != nil {
-			return err
-		}
-		old, err = v.RecordedHost(w.Self.Name)
-		return err
-	})
+	old, err := fsm.Find(w.Records, (*fsm.View).RecordedHost, w.Self.Name)
 	s := w.refreshStatus(ctx)
-	if err != nil || s.Unknown != "" || len(s.Installed) == 0 || fsm.Gate(fsm.OpHostObserve, cluster) != nil {
+	if err != nil || s.Unknown != "" || len(s.Installed) == 0 {
 		return nil, false, err
 	}
 	h, changes, due := evidence.Observe(old, s, time.Now())

@@ -47,9 +47,8 @@ func (w *Inventory) reportState(ctx context.Context) error {
 	if err != nil || s == nil && old == nil {
 		return err
 	}
-	cluster, err := fsm.Read(w.Records, (*fsm.View).Cluster)
-	if err != nil || fsm.Gate(fsm.OpHostState, cluster) != nil || w.inHostTurn() {
-		return err
+	if w.inHostTurn() {
+		return nil
 	}
 	var state *model.PatchState
 	if s != nil {
@@ -57,10 +56,8 @@ func (w *Inventory) reportState(ctx context.Context) error {
 			return err
 		}
 	}
-	if state != nil && cluster.Level >= fsm.ServingLevel {
+	if state != nil {
 		state.Wait = w.ownWait(state.Wait)
-	}
-	if state != nil && cluster.Level >= fsm.DataLevel {
 		state.Shared = shared
 	}
 	if !reflect.DeepEqual(state, old) {

@@ -129,7 +129,7 @@ func unbaked(changes []model.PackageChange, h patch.Received, patchID string, pr
 
 // withExplained completes a blame with a single suspect by the earlier bakes that have failed with that update.
 func (a *Agent) withExplained(p ledger.Picture, blame model.Blame) (*model.Blame, error) {
-	if p.Cluster.Level < fsm.ServingLevel || len(patch.WithheldFor(blame.Packages, patch.Sources(p.Upgrade))) != 1 {
+	if len(patch.WithheldFor(blame.Packages, patch.Sources(p.Upgrade))) != 1 {
 		return &blame, nil
 	}
 	all, err := a.installations(slices.Sorted(maps.Keys(p.Members))...)
@@ -144,7 +144,7 @@ func (a *Agent) withExplained(p ledger.Picture, blame model.Blame) (*model.Blame
 // addEarlier completes the work that a turn records with the evidence from earlier runs. If the host is lost, the suspects include
 // the rest of its patch, and a kernel that it boots only now.
 func (t *turn) addEarlier(w *model.HostWork) (err error) {
-	if t.Picture.Cluster.Level < fsm.ServingLevel || !patch.Updates(t.Upgrade) {
+	if !patch.Updates(t.Upgrade) {
 		return nil
 	}
 	w.Earlier = nil

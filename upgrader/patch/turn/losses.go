@@ -268,10 +268,10 @@ func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
 // It returns that reason, which may be nil.
 func (t *turn) noteHeld(ctx context.Context, reason error) error {
 	var wait *model.PatchWait
-	if held, is := errors.AsType[HeldError](reason); is && t.Picture.Cluster.Level >= fsm.ServingLevel {
+	if held, is := errors.AsType[HeldError](reason); is {
 		wait = &held.Wait
 	}
-	if lost, is := errors.AsType[lostWayBack](reason); is && t.Picture.Cluster.Level >= fsm.DataLevel {
+	if lost, is := errors.AsType[lostWayBack](reason); is {
 		wait = &model.PatchWait{Cause: model.WaitWayBack, Hosts: []string{t.Self.Name}, Run: t.Upgrade.ID, Why: lost.what}
 	}
 	if reflect.DeepEqual(wait, t.work.Wait) {

@@ -79,7 +79,7 @@ func (a *Maintenance) Maintain(ctx context.Context, p ledger.Picture) (acted boo
 	switch t := a.task; {
 	case t.Running():
 		why := t.Waiting()
-		next.Serving = a.serving.Load() && p.Cluster.Level >= fsm.WholeHostLevel
+		next.Serving = a.serving.Load()
 		if why == nil {
 			return false, nil
 		}

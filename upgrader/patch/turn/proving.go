@@ -56,7 +56,7 @@ func (k *ProofKeeper) Run(ctx context.Context) error {
 			return nil
 		}
 		p, err := k.Node.Look()
-		if err != nil || !ProofsApply(p.Cluster) || k.inTurn(p) {
+		if err != nil || k.inTurn(p) {
 			return err
 		}
 		key, bakes := runsKey(p, k.Self.ID)
@@ -119,7 +119,7 @@ func (k *ProofKeeper) change(ctx context.Context, edit func(context.Context, *dr
 		return err
 	}
 	d, err := ReadProofFacts(k.Records, time.Now(), k.readDraft)
-	if err != nil || !ProofsApply(d.Cluster) {
+	if err != nil {
 		return err
 	}
 	old, _ := json.Marshal(d.Host) // it has just been decoded

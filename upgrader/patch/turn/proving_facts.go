@@ -46,9 +46,6 @@ func ReadProofFacts[T any](records ledger.Records, now time.Time, use func(Proof
 	})
 }
 
-// ProofsApply reports whether a cluster's protocol level has the record and the rule.
-func ProofsApply(cluster model.Cluster) bool { return cluster.Level >= fsm.ServingLevel }
-
 // FollowsProofs reports whether a host of a run gets only the updates that the rule admits.
 func FollowsProofs(up *model.Upgrade, id string) bool {
 	staged := patch.Purpose(up) == model.PatchCatchUp || len(up.Options.First) > 0

@@ -11,7 +11,6 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -69,14 +68,6 @@ func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
 	up := p.Upgrade
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true, Crashes: up.Bake.Crashes},
 		Note: "the bake is over, and the first hosts are healthy"}
-	if p.Cluster.Level == fsm.IdentityLevel && patch.Updates(up) {
-		statuses := a.firstStatuses(ctx, up)
-		c.Proven = provenBy(p, statuses)
-		c.Untried = untriedVersions(up, statuses)
-	}
-	if len(c.Untried) > 0 {
-		c.Note += "; a first host is missing, so the run leaves out " + model.Counted(len(c.Untried), "update") + " that no other has tried"
-	}
 	var unasked []string
 	c.Bake.Superseded, unasked = a.superseded(ctx, up)
 	if len(c.Bake.Superseded) > 0 {
@@ -101,9 +92,6 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 		wg.Go(func() {
 			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, requestOf(up), &plans[i])
 		})
-	}
-	if p, err := a.Look(); err == nil && !ProofsApply(p.Cluster) {
-		versions = a.abandoned(ctx, up)
 	}
 	wg.Wait()
 	for i, row := range rows {

@@ -17,7 +17,7 @@ type planRequest struct {
 	model.HostRun
 	RetriesFailed bool `json:"retries-failed,omitempty"`
 
-	run       *model.Upgrade          // nil in a dry run, and unless ProofsApply
+	run       *model.Upgrade          // nil in a dry run, and in a run without updates
 	confirmed *model.ConfirmedUpdates // may be nil
 }
 
@@ -182,12 +182,8 @@ func (t *turn) leaveOutWithheld(ctx context.Context) error {
 	if err := t.admit(ctx, up); err != nil {
 		return err
 	}
-	list := up.Withheld
-	if p.Cluster.Level < fsm.IdentityLevel {
-		_, list, err = t.agent.withheldFrom(requestOf(up))
+	if len(up.Withheld) == 0 {
+		return nil
 	}
-	if err != nil || len(list) == 0 {
-		return err
-	}
-	return step.FinalIfRefused(t.System.Withhold(ctx, t.patchID(), t.agent.inventory.WithFlavours(ctx, list), t.work.Packages))
+	return step.FinalIfRefused(t.System.Withhold(ctx, t.patchID(), t.agent.inventory.WithFlavours(ctx, up.Withheld), t.work.Packages))
 }
