@@ -76,7 +76,7 @@ func (n *Node) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
 // proposalReply is the leader's response to a proposal.
 type proposalReply struct {
 	fsm.Answer
-	Term      uint64 `json:"term,omitempty"`      // the leader's term; older builds omit it
+	Term      uint64 `json:"term,omitempty"`      // the leader's term
 	ExpiredAt uint64 `json:"expiredAt,omitempty"` // if not 0, the proposal expired at this commit index and was not appended
 }
 

@@ -60,20 +60,17 @@ func (n *Node) committedBy(ctx context.Context, leader string) (committed logPos
 // logPosition is an index of the log.
 type logPosition struct {
 	Index uint64 `json:"index"`
-	Term  uint64 `json:"term,omitempty"` // the entry's term; older builds omit it
+	Term  uint64 `json:"term,omitempty"` // the entry's term
 }
 
 // readIndexRequest asks the leader for its commit index.
 type readIndexRequest struct {
-	Learns bool `json:"learns,omitempty"` // true if the caller passes the response to its Raft; older builds wait for the next append instead
+	Learns bool `json:"learns,omitempty"` // always true; without it, a leader of release 1.7 repeats its commit index
 }
 
-func (n *Node) answerReadIndex(ctx context.Context, peer string, q readIndexRequest) (any, error) {
+func (n *Node) answerReadIndex(ctx context.Context, peer string, _ readIndexRequest) (any, error) {
 	committed, err := n.leaderReads.ask(ctx)
 	n.raft.Hurry(peer)
-	if peer != n.Self.ID && !q.Learns {
-		n.raft.Repeat()
-	}
 	return committed, err
 }
 

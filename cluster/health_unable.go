@@ -108,7 +108,7 @@ func (n *Node) notifyUnable(ctx context.Context, reason string) {
 	var wg sync.WaitGroup
 	for _, s := range panelOf(n.raft.Servers(), n.Self.ID) {
 		wg.Go(func() {
-			// Ignore errors: the notice is repeated, and older builds do not know the call.
+			// Ignore errors: the notice is repeated.
 			_ = n.calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)
 		})
 	}

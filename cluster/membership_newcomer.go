@@ -66,7 +66,7 @@ func (n *Node) learnLeader(ctx context.Context, peer string) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	var leader pki.JoinPeer
-	// Ignore an error: the join is retried, and older builds do not know the call.
+	// Ignore an error: the join is retried.
 	if n.calls.Call(ctx, peer, pathLeader, struct{}{}, &leader) == nil && leader.Key != "" {
 		n.calls.Vouch(leader.ID, leader.Key)
 	}

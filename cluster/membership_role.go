@@ -20,16 +20,13 @@ type application struct {
 	MaxVoters int          `json:"maxVoters"`
 }
 
-// withMaxVoters is the suffix of pathJoin and pathAdd for an application with MaxVoters. Older builds refuse unknown
-// fields, so the plain paths take only the member.
+// withMaxVoters is the suffix of pathJoin and pathAdd for an application with MaxVoters. The plain paths take only the member.
 const withMaxVoters = "-max-voters"
 
-// send makes the call path. An older build gets the request without MaxVoters, and makes the member a voter.
+// send makes the call path.
 func (a application) send(ctx context.Context, calls *port.Calls, to, path string) error {
 	if a.MaxVoters > 0 {
-		if err := calls.Call(ctx, to, path+withMaxVoters, a, nil); model.KindOf(err) != model.NotFound {
-			return err
-		}
+		return calls.Call(ctx, to, path+withMaxVoters, a, nil)
 	}
 	return calls.Call(ctx, to, path, a.Member, nil)
 }

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -196,18 +195,6 @@ func TestObserver_KeepsRoleAfterLosingLog(t *testing.T) {
 	o.start(Config{})
 	o.write("after its return")
 	h.wantVoters(1)
-}
-
-func TestMaxVoters_OlderMemberAddsVoter(t *testing.T) {
-	t.Parallel()
-	for _, path := range []string{"/join-max-voters", "/add-max-voters"} {
-		h := newCluster(t, 1)
-		h.members[0].node.calls.Handle(path, func(context.Context, string, []byte) (any, error) {
-			return nil, model.Problemf(model.NotFound, "no such call")
-		})
-		h.joinLimited(1, h.members[0], "n2")
-		h.wantVoters(2)
-	}
 }
 
 // Enough observers for the leader to pace its appends. They get entries that nobody waits for, and their own

@@ -23,10 +23,6 @@ func (c jobChecks) Machine(ctx context.Context, q control.PreflightQuestion) ([]
 	return c.Daemon.Machine(ctx, q), nil
 }
 
-func (c jobChecks) Prerequisites(ctx context.Context) []string {
-	return c.Daemon.Candidate.Prerequisites(ctx)
-}
-
 func (c jobChecks) Try(ctx context.Context, up *model.Upgrade) preflight.TrialResult {
 	if kind.Of(up).MovesCluster {
 		return c.Daemon.Candidate.Try(ctx, up)

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
@@ -93,19 +92,6 @@ func TestPreflight_CompanionMatches(t *testing.T) {
 	}
 	if found := c.briefFindings(model.Options{}, want); found != nil {
 		t.Errorf("found %v", found)
-	}
-}
-
-func TestPreflight_EarlierBuild(t *testing.T) {
-	c := newFleet(t, "", "n1", "n2")
-	c.members["n2"].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
-		return nil, model.Problemf(model.NotFound, "it runs another version")
-	}
-	c.members["n2"].answers[peer.PathHealth] = func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil }
-	c.members["n2"].answers[control.PathReady] = func(context.Context, json.RawMessage) (any, error) { return []string{"name-of-n2: no room: x"}, nil }
-	want := []string{"advice earlier-build name-of-n2", "hard prerequisites name-of-n2"}
-	if diff := cmp.Diff(want, c.briefFindings(model.Options{}, func(*ledger.Picture) {})); diff != "" {
-		t.Error(diff)
 	}
 }
 

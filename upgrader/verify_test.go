@@ -241,19 +241,6 @@ func TestVerify_Findings(t *testing.T) {
 	}
 }
 
-func TestVerify_EarlierBuild(t *testing.T) {
-	c := verifiable(t, "n1", "n2")
-	c.override("n2", control.PathStanding, func(context.Context, json.RawMessage) (any, error) {
-		return nil, model.Problemf(model.NotFound, "member n2 does not answer %s", control.PathStanding)
-	})
-	c.override("n2", peer.PathHealth, func(context.Context, json.RawMessage) (any, error) {
-		return peer.Health{Image: "sha256:new", Applied: 7}, nil
-	})
-	if r := c.verified("n1"); !r.OK || r.Members[1].Applied != 7 || r.Members[1].Version != "1.0.0" {
-		t.Errorf("%+v", r)
-	}
-}
-
 func TestVerify_WritesOncePerMember(t *testing.T) {
 	c := verifiable(t, "n1", "n2", "n3")
 	before := c.index

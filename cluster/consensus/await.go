@@ -58,10 +58,6 @@ func (r *Raft) AwaitIndex(ctx context.Context, w Word) error {
 	return r.store.WaitApplied(ctx, last)
 }
 
-// Repeat resends the commit index to the followers. A restarted follower with an older build cannot
-// complete a read until it receives the index again.
-func (r *Raft) Repeat() { r.Disk.quiet.repeat() }
-
 // awaitCommitted waits until the local Raft knows that the index is committed, or a snapshot covers it. It
 // polls, because Raft has no signal for this.
 func awaitCommitted(ctx context.Context, r *Raft, w Word) error {

@@ -10,7 +10,7 @@ import (
 // wrote in Term.
 type Word struct {
 	Leader string // the leader's ID
-	Term   uint64 // 0 if unknown; older builds do not report it
+	Term   uint64 // 0 if unknown
 	Index  uint64
 }
 

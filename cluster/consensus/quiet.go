@@ -96,11 +96,3 @@ func (q *quiet) suspend(long time.Duration) {
 	q.mu.Unlock()
 	q.release()
 }
-
-// repeat resends the commit index to every follower.
-func (q *quiet) repeat() {
-	q.mu.Lock()
-	clear(q.followers)
-	q.mu.Unlock()
-	q.release()
-}

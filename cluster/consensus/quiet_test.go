@@ -20,17 +20,16 @@ func TestAppendEntries_DelayedOnlyWhenIdle(t *testing.T) {
 		do   func(*quiet) // called during the wait
 		wait time.Duration
 	}{
-		"nothing is new":                   {ask: all(2, 7), last: 7, wait: quietLimit},
-		"the log is compacted":             {ask: all(2, 7), last: 0, wait: quietLimit},
-		"more is committed":                {ask: all(2, 8), last: 8},
-		"another term":                     {ask: all(3, 7), last: 7},
-		"entries":                          {ask: more, last: 8},
-		"not everything committed":         {ask: uncommitted, last: 7},
-		"a heartbeat":                      {ask: heartbeat, last: 7},
-		"the log has grown":                {ask: all(2, 7), last: 8},
-		"an entry is appended":             {ask: all(2, 7), last: 7, do: (*quiet).release, wait: time.Millisecond},
-		"a follower did not answer":        {ask: all(2, 7), last: 7, do: func(q *quiet) { q.forget("n2") }, wait: time.Millisecond},
-		"a follower lost its commit index": {ask: all(2, 7), last: 7, do: (*quiet).repeat, wait: time.Millisecond},
+		"nothing is new":            {ask: all(2, 7), last: 7, wait: quietLimit},
+		"the log is compacted":      {ask: all(2, 7), last: 0, wait: quietLimit},
+		"more is committed":         {ask: all(2, 8), last: 8},
+		"another term":              {ask: all(3, 7), last: 7},
+		"entries":                   {ask: more, last: 8},
+		"not everything committed":  {ask: uncommitted, last: 7},
+		"a heartbeat":               {ask: heartbeat, last: 7},
+		"the log has grown":         {ask: all(2, 7), last: 8},
+		"an entry is appended":      {ask: all(2, 7), last: 7, do: (*quiet).release, wait: time.Millisecond},
+		"a follower did not answer": {ask: all(2, 7), last: 7, do: func(q *quiet) { q.forget("n2") }, wait: time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

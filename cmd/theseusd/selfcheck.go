@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
@@ -15,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
@@ -68,7 +66,6 @@ func (t trial) run(w io.Writer, args []string) error {
 			r.Findings = append(r.Findings, fmt.Sprintf("theseusd %s cannot serve the configured API certificate: %v", version, err))
 		}
 		r.Findings = append(r.Findings, tryListening(conf)...)
-		r.Findings = append(r.Findings, t.checkDataDir(conf)...)
 	}
 	reports := tryAll(t.copies(), r)
 	if err := hashed.Wait(); err != nil {
@@ -81,20 +78,6 @@ func (t trial) run(w io.Writer, args []string) error {
 		}
 	}
 	return nil
-}
-
-// checkDataDir returns a finding if the settings no longer name the caller's data directory. Releases up to 1.6
-// do not check that, and would create a cluster if the watcher restarted them. A caller keeps its copies of the
-// records in a subdirectory of its data directory.
-func (t trial) checkDataDir(c config.Config) []string {
-	if len(t.records) == 0 {
-		return nil
-	}
-	running := filepath.Dir(filepath.Dir(t.records[0]))
-	if !datadir.Known(running) || sameDir(running, c.DataDir) {
-		return nil
-	}
-	return []string{dataDirChanged(running, c.DataDir)}
 }
 
 // tryAll tries the copies concurrently. It returns one report per copy, each based on common.

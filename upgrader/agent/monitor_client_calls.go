@@ -43,7 +43,7 @@ func (mon *Monitor) AskClients(ctx context.Context, id, service string, fresh ma
 	}
 	err = mon.CallHost(ctx, id, 0, pathClients, q, &report)
 	if err != nil && model.KindOf(err) == model.NotFound {
-		return manifest.CheckReport{Unknown: "that member has an older release, or does not have the service", Unsupported: true}, nil
+		return manifest.CheckReport{Unknown: "that member does not have the service", Unsupported: true}, nil
 	}
 	return report, err
 }

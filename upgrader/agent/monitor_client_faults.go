@@ -172,7 +172,7 @@ func (mon *Monitor) ClientFaults(ctx context.Context, m model.Member) (faults ma
 	ctx, cancel := context.WithTimeout(ctx, reviewLimit)
 	defer cancel()
 	err := mon.Cluster.Call(ctx, m.ID, pathClientFaults, struct{}{}, &faults)
-	if err == nil || model.KindOf(err) == model.NotFound { // an older release has no checks
+	if err == nil {
 		return faults
 	}
 	faults = map[string]string{}

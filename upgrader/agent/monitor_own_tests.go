@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/internal/os/sleep"
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -34,15 +33,12 @@ func (mon *Monitor) answerOwnTest(ctx context.Context, _ struct{}) (host.OwnTest
 	return mon.System.OwnTest(ctx)
 }
 
-// AskOwnTest runs the own test of a member. An older release counts as having none.
+// AskOwnTest runs the own test of a member.
 func (mon *Monitor) AskOwnTest(ctx context.Context, id string) (test host.OwnTest, err error) {
 	if id == mon.Self.ID {
 		return mon.System.OwnTest(ctx)
 	}
 	err = mon.CallHost(ctx, id, 0, pathOwnTest, struct{}{}, &test)
-	if err != nil && model.KindOf(err) == model.NotFound {
-		return host.OwnTest{}, nil
-	}
 	return test, err
 }
 

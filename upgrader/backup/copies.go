@@ -115,7 +115,7 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 			err := k.Cluster.Call(ctx, m.ID, pathList, struct{}{}, &theirs)
 			mu.Lock()
 			defer mu.Unlock()
-			if err != nil && model.KindOf(err) != model.NotFound { // NotFound: an older build without backups
+			if err != nil {
 				unanswered = append(unanswered, m.Name)
 				if peer.IsAnswer(err) {
 					failed[m.Name] = err.Error()

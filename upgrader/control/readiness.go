@@ -20,8 +20,6 @@ import (
 type Jobs interface {
 	// Machine runs the preflight checks for an upgrade of Theseus on this host.
 	Machine(context.Context, PreflightQuestion) ([]model.Finding, error)
-	// Prerequisites returns the unmet prerequisites of a swap on this host.
-	Prerequisites(context.Context) []string
 	// Try does the trial run on this member, and TrialLimit returns its timeout.
 	Try(context.Context, *model.Upgrade) preflight.TrialResult
 	TrialLimit() time.Duration
@@ -41,7 +39,6 @@ type Checker struct {
 // Listen registers the handlers for calls from other members.
 func (c *Checker) Listen() {
 	c.Cluster.Handle(pathMachine, c.answerMachine)
-	c.Cluster.Handle(PathReady, c.answerReady)
 	c.Cluster.Handle(pathEstimate, c.answerEstimate)
 	c.Cluster.Handle(pathCheck, c.answerCheck)
 }

@@ -28,14 +28,6 @@ type PreflightAnswer struct {
 	Findings []model.Finding `json:"findings"`
 }
 
-// PathReady asks a member whether it meets the prerequisites for an image. Every build supports it.
-const PathReady = "/upgrade/ready"
-
-// ReadyQuestion names an image for the member's platform.
-type ReadyQuestion struct {
-	Image string `json:"image"`
-}
-
 // AsksFor returns a package's requirements for every host. Those of a package of services are not among them,
 // because they apply only to the services' hosts.
 func AsksFor(a model.Archive) PreflightQuestion {
@@ -58,20 +50,4 @@ func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, e
 	}
 	a.Said = preflight.Wall()
 	return a, nil
-}
-
-// answerReady serves members of earlier builds, which do not call pathMachine.
-func (c *Checker) answerReady(ctx context.Context, in json.RawMessage) (any, error) {
-	var q ReadyQuestion
-	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
-	}
-	found := []string{}
-	if q.Image == c.Self.Image {
-		return found, nil // already upgraded by hand, so nothing will change here
-	}
-	for _, w := range c.Jobs.Prerequisites(ctx) {
-		found = append(found, c.Self.Name+": "+w)
-	}
-	return found, nil
 }

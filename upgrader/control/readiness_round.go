@@ -89,15 +89,11 @@ func (r *round) gather(ctx context.Context, m model.Member) {
 	}
 }
 
-// ask has a member run the preflight checks on its host. A member on an earlier build runs fewer checks.
+// ask has a member run the preflight checks on its host.
 func (r *round) ask(ctx context.Context, m model.Member) (preflight.Reading, []model.Finding, error) {
 	asked, began := preflight.Wall(), time.Now()
 	var a PreflightAnswer
 	err := r.checker.Cluster.Call(ctx, m.ID, pathMachine, r.question(m), &a)
-	if model.KindOf(err) == model.NotFound {
-		found, err := r.askOlderBuild(ctx, m)
-		return preflight.Reading{}, found, err
-	}
 	if err != nil {
 		return preflight.Reading{}, nil, err
 	}
@@ -111,22 +107,6 @@ func (r *round) question(m model.Member) PreflightQuestion {
 	q := AsksFor(r.Upgrade.Archive)
 	q.Image = r.Upgrade.Archive.Images[m.Platform]
 	return q
-}
-
-// askOlderBuild runs the checks that every build supports.
-func (r *round) askOlderBuild(ctx context.Context, m model.Member) (found []model.Finding, err error) {
-	var reported []string
-	if _, err := peer.Ask(ctx, r.checker.Cluster, m.ID); err != nil {
-		return nil, err
-	}
-	if err := r.checker.Cluster.Call(ctx, m.ID, PathReady, ReadyQuestion{Image: r.question(m).Image}, &reported); err != nil {
-		return nil, err
-	}
-	for _, what := range reported {
-		found = append(found, model.Finding{Name: preflight.Prerequisites, Severity: model.Hard, What: strings.TrimPrefix(what, m.Name+": ")})
-	}
-	return append(found, model.Finding{Name: preflight.Earlier, Severity: model.Advice, What: "it runs an earlier build, which checks only its binary",
-		Measured: m.Version, Remedy: "check its disk, memory and clock by hand"}), nil
 }
 
 // unreachableMember returns the finding for a participant that does not answer or is unhealthy.

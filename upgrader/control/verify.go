@@ -34,7 +34,7 @@ type Verifier struct {
 // PathStanding asks a member for its version and health.
 const PathStanding = "/upgrade/standing"
 
-// Standing is the response to PathStanding. A member of an older build reports only its health.
+// Standing is the response to PathStanding.
 type Standing struct {
 	peer.Health
 	Version string `json:"version"`

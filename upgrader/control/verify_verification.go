@@ -89,10 +89,6 @@ func (v *verification) standingOf(ctx context.Context, m model.Member) (s Standi
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
 	err = v.by.Cluster.Call(ctx, m.ID, PathStanding, struct{}{}, &s)
-	if model.KindOf(err) == model.NotFound {
-		s.Version = m.Version
-		err = v.by.Cluster.Call(ctx, m.ID, peer.PathHealth, struct{}{}, &s.Health)
-	}
 	return s, err
 }
 

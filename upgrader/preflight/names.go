@@ -43,12 +43,11 @@ const (
 	ClockSync   = "clock-sync"
 	Confinement = "confinement"
 	DiskLatency = "disk-latency"
-	Earlier     = "earlier-build"
 )
 
 // Ignorable returns the names that --ignore accepts: those of soft findings, and of advice.
 func Ignorable() []string {
-	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
+	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, healing, model.IgnoreUnhealthy}
 	names = append(names, model.IgnoreCluster, HeldUp, model.IgnoreBlackout, model.IgnoreAlerts)
 	names = slices.Concat(names, service.SoftFindings(), kind.Ignorable())
 	slices.Sort(names)

@@ -29,7 +29,7 @@ func newOldCluster(t *testing.T, level int) *oldCluster {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	c := &oldCluster{s, t, map[string]int{"n1": fsm.Level, "n2": fsm.Level, "n3": fsm.Level}}
+	c := &oldCluster{Store: s, t: t, levels: map[string]int{"n1": fsm.Level, "n2": fsm.Level, "n3": fsm.Level}}
 	c.commit(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
 	for id, m := range sample.Members() {
 		if id != "n1" {

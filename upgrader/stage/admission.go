@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
@@ -58,9 +57,6 @@ func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archiv
 	if err != nil {
 		return a, err
 	}
-	if err := readableByAll(p, pkg.Folder()); err != nil {
-		return a, err
-	}
 	a = withFacts(a, facts)
 	if !a.OfServices() { // a service's data is its own record
 		a.Migrations = MigrationsFor(p, a)
@@ -70,20 +66,6 @@ func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archiv
 		return a, err
 	}
 	return a, c.Members.CanTake(ctx, p, a)
-}
-
-// readableByAll refuses a package whose files are in a top-level folder if the members run different
-// versions. Each member reads the package itself, and earlier releases look for the files at its root.
-func readableByAll(p ledger.Picture, folder string) error {
-	versions := map[string]bool{}
-	for _, m := range p.Members {
-		versions[m.Version] = true
-	}
-	if folder == "" || len(versions) < 2 {
-		return nil
-	}
-	return model.Problemf(model.Refused, "the files of the package are in the folder %s, which earlier releases cannot read, and the members run different versions (%s): pack the files without the folder, or stage the package as it was built",
-		folder, strings.Join(slices.Sorted(maps.Keys(versions)), ", "))
 }
 
 // withFacts returns a copy of the archive record a, with the details from its verified package.

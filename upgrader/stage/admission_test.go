@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"archive/zip"
 	"bytes"
 	"context"
 	"os"
@@ -96,36 +95,6 @@ func admit(t *testing.T, version string, archive []byte, others ...model.Member)
 	control := &Admission{Node: &node.Node{Records: s, Limits: archivefile.DefaultLimits()}, Members: spacious{},
 		Keys: &Keys{Node: &node.Node{Records: s}, Own: staging.Trust{AllowUnsigned: true}}}
 	return control.Admit(t.Context(), spool, model.Archive{Digest: digest, Size: size}, nil)
-}
-
-func TestAdmit_TopFolderRefusedOnMixedVersions(t *testing.T) {
-	flat := admissionBuildPackage(t, "")
-	in, err := zip.NewReader(bytes.NewReader(flat), int64(len(flat)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var inFolder bytes.Buffer
-	out := zip.NewWriter(&inFolder)
-	for _, f := range in.File {
-		f.Name = "release/" + f.Name
-		if err := out.Copy(f); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := out.Close(); err != nil {
-		t.Fatal(err)
-	}
-	other := model.Member{ID: "2", Name: "n2", Version: "1.1.1", Platform: admissionPlatform()}
-	if _, err := admit(t, "1.1.1", inFolder.Bytes(), other); err != nil {
-		t.Errorf("members of one version: %v", err)
-	}
-	other.Version = "1.1.0"
-	if _, err := admit(t, "1.1.1", inFolder.Bytes(), other); model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "folder release/") {
-		t.Errorf("members of two versions: %v", err)
-	}
-	if _, err := admit(t, "1.1.1", flat, other); err != nil {
-		t.Errorf("members of two versions, no folder: %v", err)
-	}
 }
 
 // Within a release line the tasks run, and the migrations that the data lacks. An older package is admitted only for those.

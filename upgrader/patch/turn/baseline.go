@@ -47,7 +47,6 @@ func NewBaselineKeeper(c *local.Config) *Keeper {
 	k := &Keeper{Config: c, started: time.Now(), present: local.NewShared[condition.Condition](), verdicts: map[string]verdict{}}
 	c.Cluster.Handle(PathHostFaults, k.answerHostFaults)
 	node.Handle(c.Cluster, pathHostHeld, k.unacceptedLosses)
-	node.Handle(c.Cluster, pathHostLosses, k.unacceptedOfNetwork)
 	node.Handle(c.Cluster, pathHostAddresses, ownAddresses)
 	node.Handle(c.Cluster, PathHeldAddresses, answerHeldAddresses)
 	return k

@@ -79,7 +79,6 @@ func (k *Keeper) FaultsOf(ctx context.Context, members map[string]model.Member, 
 		wg.Go(func() {
 			var faults string
 			switch err := k.Cluster.Call(ctx, id, PathHostFaults, struct{}{}, &faults); {
-			case model.KindOf(err) == model.NotFound: // an earlier release keeps no baseline
 			case err != nil:
 				all[i] = members[id].Name + " could not be checked: " + ledger.Brief(peer.Silence(err))
 			case faults != "":

@@ -19,12 +19,8 @@ import (
 
 // This file holds up a run without a bake, if a host that went first has lasting losses.
 
-const (
-	// pathHostHeld asks a member for its unaccepted losses in the run with an ID.
-	pathHostHeld = "/host/held"
-	// pathHostLosses asks only for those of the network. Release 1.5 knows no others.
-	pathHostLosses = "/host/losses"
-)
+// pathHostHeld asks a member for its unaccepted losses in the run with an ID.
+const pathHostHeld = "/host/held"
 
 // held describes the losses of a host that keep the other hosts waiting.
 type held struct {
@@ -71,19 +67,8 @@ func (k *Keeper) LeftLosses(ctx context.Context) (string, error) {
 	return natural.List(w.losses(now).all(), 2), nil
 }
 
-func (k *Keeper) unacceptedOfNetwork(ctx context.Context, run string) ([]string, error) {
-	lost, err := k.unacceptedLosses(ctx, run)
-	return lost.Network, err
-}
-
 func (k *Keeper) askLosses(ctx context.Context, id, run string) (lost held, err error) {
 	err = k.Cluster.Call(ctx, id, pathHostHeld, run, &lost)
-	if model.KindOf(err) == model.NotFound {
-		err = k.Cluster.Call(ctx, id, pathHostLosses, run, &lost.Network)
-	}
-	if model.KindOf(err) == model.NotFound { // release 1.4 keeps no losses
-		return held{}, nil
-	}
 	return lost, err
 }
 

@@ -14,7 +14,7 @@ import (
 
 // This file finds a floating address that this host has together with another member.
 
-// PathHeldAddresses asks a member for its condition.HeldAddresses. Releases before 1.7 do not answer.
+// PathHeldAddresses asks a member for its condition.HeldAddresses.
 const PathHeldAddresses = "/host/held-addresses"
 
 func answerHeldAddresses(context.Context, struct{}) ([]string, error) {

@@ -146,8 +146,5 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string,
 
 func (a *Agent) askHealth(ctx context.Context, up *model.Upgrade, id string) (h BakeHealth, err error) {
 	err = a.monitor.CallHost(ctx, id, 0, pathHostHealth, up.ID, &h)
-	if err != nil && model.KindOf(err) == model.NotFound { // a member of release 1.4
-		err = a.monitor.CallHost(ctx, id, 0, PathHostFaults, struct{}{}, &h.Faults)
-	}
 	return h, err
 }

@@ -194,9 +194,7 @@ func (w *Inventory) Statuses(ctx context.Context, members map[string]model.Membe
 // askStatus puts an error into the status too.
 func (w *Inventory) askStatus(ctx context.Context, id string, q statusQuestion) (s InventoryStatus, err error) {
 	err = w.Cluster.Call(ctx, id, pathHostStatus, q, &s)
-	if model.KindOf(err) == model.NotFound {
-		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: "its member runs an earlier release"}
-	} else if err != nil {
+	if err != nil {
 		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(peer.Silence(err))}
 	}
 	return s, err

@@ -21,7 +21,7 @@ const (
 // refreshes would keep their members from answering.
 const maxRefreshed = 32
 
-// statusQuestion is the body of pathHostStatus. Earlier releases ignore it.
+// statusQuestion is the body of pathHostStatus.
 type statusQuestion struct {
 	Quick bool `json:",omitempty"`
 	Known bool `json:",omitempty"` // with Quick: the last state will do

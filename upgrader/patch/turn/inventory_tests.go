@@ -56,7 +56,7 @@ func ownTest(root string) model.Need {
 	return model.NeedYes
 }
 
-// Tests asks some members for their Tests. Members that do not answer, or have an older release, are missing.
+// Tests asks some members for their Tests. Members that do not answer are missing.
 func (w *Inventory) Tests(ctx context.Context, members map[string]model.Member) map[string]Tests {
 	ctx, cancel := context.WithTimeout(ctx, testsLimit)
 	defer cancel()
