@@ -4,7 +4,7 @@ package e2e
 
 import "time"
 
-// The sizes of the costliest tests in `make test-all`; suite_scale_thorough_test.go has the full ones.
+// The sizes of the costliest tests in `make test-all`; helper_sizes_thorough_test.go has the full ones.
 const (
 	itemProfiles   = 100      // profiles to migrate, with itemsPerProfile items each
 	chaosRuns      = 1        // the seed picks from 30 kinds of run
