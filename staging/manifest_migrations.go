@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
@@ -154,10 +155,10 @@ func formatMigrations(all []model.Migration) []byte {
 		if size := FormatSize(one.Memory); size != "" {
 			fmt.Fprintf(&text, "    memory: %s\n", size)
 		}
-		if limit := FormatAge(one.Deadline); limit != "" {
+		if limit := manifest.FormatAge(one.Deadline); limit != "" {
 			fmt.Fprintf(&text, "    deadline: %s\n", limit)
 		}
-		if limit := FormatAge(one.Stall); limit != "" {
+		if limit := manifest.FormatAge(one.Stall); limit != "" {
 			fmt.Fprintf(&text, "    stall: %s\n", limit)
 		}
 		if one.Undo {

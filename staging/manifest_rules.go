@@ -119,9 +119,6 @@ func scalarText(value *yaml.Node) string {
 // FormatSize formats a size for a manifest. It returns "" unless bytes is a positive number of KiB.
 func FormatSize(bytes int64) string { return manifest.FormatSize(bytes) }
 
-// FormatAge formats a duration of whole seconds for a manifest, or returns "" for 0.
-func FormatAge(d time.Duration) string { return manifest.FormatAge(d) }
-
 // parseRequirement parses the requirement on one companion or setting.
 func parseRequirement(name string, value *yaml.Node, into *map[string]string, check func(string) error) error {
 	if ok, err := regexp.MatchString(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,63}$`, name); !ok || err != nil {
@@ -219,7 +216,7 @@ func formatRules(r *model.Rules) []byte {
 		text.WriteString("requires:\n")
 		optional(&text, "memory", FormatSize(r.Memory))
 		optional(&text, "disk", FormatSize(r.Disk))
-		optional(&text, "backup", FormatAge(r.Backup))
+		optional(&text, "backup", manifest.FormatAge(r.Backup))
 		formatNamed(&text, companions, r.Companions)
 		formatNamed(&text, settings, r.Settings)
 		formatNamed(&text, migrations, r.Migrations)

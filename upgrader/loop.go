@@ -39,14 +39,14 @@ func (u *Upgrader) duties() []duty {
 		{"vote on a package that is being staged", u.attester.Attend},
 		{"start a scheduled upgrade", u.startDue},
 		{"run the post hook after its turn", u.Daemon.Hooks.AfterTurn},
-		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
+		{"take its turn in a rolling restart", u.Daemon.Restarter.TakeTurn},
 		{"enter or exit its host's maintenance", u.agent.Maintenance.Maintain},
 		{"stop or start services for an offline migration", u.keeper.Follow},
 		{"run the prepare, unprepare and finalize commands of services", func(ctx context.Context, p ledger.Picture) (bool, error) {
 			return u.agent.Executor.RunOnce(ctx, p, u.Cluster.Leading())
 		}},
 		{"advance the upgrade", u.driver.Drive},
-		{"raise the protocol level and convert records after completion", u.Conversion.Convert},
+		{"raise the protocol level and convert records after completion", u.Daemon.Converter.Convert},
 	}
 }
 

@@ -82,9 +82,7 @@ type Upgrader struct {
 	Verifier   *control.Verifier
 	Absence    *control.StopJudge
 	Migrations *migrate.Runner
-	Conversion *self.Converter
 	Notifier   *notify.Sender
-	Restarts   *self.Restarter
 
 	process Process
 	loop    *loopClock
@@ -149,8 +147,6 @@ func (u *Upgrader) openDaemon(c Config) {
 	u.Daemon.Migrations = u.Migrations
 	u.Daemon.Prober = u.prober
 	u.Daemon.Canary.Shapes = c.Shapes
-	u.Conversion = u.Daemon.Converter
-	u.Restarts = u.Daemon.Restarter
 }
 
 // openEngine creates the parts that stage, check, start and drive every kind of run.

@@ -10,12 +10,12 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/internal/graceful"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -108,7 +108,7 @@ func (a *Control) Refused(r *http.Request, kind, by string, why error) {
 	now := time.Now()
 	t := refusalCount{count: 1, first: now, last: now, by: by}
 	if why != nil {
-		t.by += ": " + cut(why.Error(), reasonLimit)
+		t.by += ": " + natural.Cut(why.Error(), reasonLimit)
 	}
 	a.refused.add(refusal{kind, graceful.Network(rest.RemoteHost(r))}, t)
 }
@@ -137,14 +137,7 @@ func (a *Control) refusedLogin(r *http.Request, err error) {
 }
 
 // Quoted truncates and quotes an untrusted name for the log and the audit trail.
-func Quoted(name string) string { return strconv.QuoteToASCII(cut(name, nameLimit)) }
-
-func cut(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "..."
-}
+func Quoted(name string) string { return strconv.QuoteToASCII(natural.Cut(name, nameLimit)) }
 
 // Run writes the refusal counters every minute until ctx is done.
 func (a *Control) Run(ctx context.Context) error {

@@ -332,7 +332,7 @@ func (d *daemon) openJobs(context.Context) error {
 	if err := u.Migrations.Clean(); err != nil {
 		return err
 	}
-	actions := map[string]jobs.Action{control.VerifyAction: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
+	actions := map[string]jobs.Action{control.VerifyAction: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Daemon.Converter.Job}
 	actions[model.RestartAction] = d.restartJob
 	d.jobs = jobs.New(jobs.Config{Node: u.Node, Actions: actions,
 		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried})

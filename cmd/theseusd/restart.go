@@ -123,11 +123,11 @@ type restarts struct {
 }
 
 func (r restarts) Start(ctx context.Context, by string, ignoreQuorum bool) (model.Job, error) {
-	return r.upgrader.Restarts.Start(ctx, r.jobs, by, ignoreQuorum)
+	return r.upgrader.Daemon.Restarter.Start(ctx, r.jobs, by, ignoreQuorum)
 }
 
-func (r restarts) Last() (*model.Job, error) { return r.upgrader.Restarts.Last() }
+func (r restarts) Last() (*model.Job, error) { return r.upgrader.Daemon.Restarter.Last() }
 
 func (d *daemon) restartJob(ctx context.Context, a *jobs.Attempt) error {
-	return d.upgrader.Restarts.Run(ctx, a)
+	return d.upgrader.Daemon.Restarter.Run(ctx, a)
 }

@@ -154,11 +154,7 @@ func seriesOf(answer []string) (all []Series) {
 		if rest := answer[i:]; i == SeriesLimit-1 && len(rest) > 1 {
 			return append(all, Series{ID: id(rest...), Labels: fmt.Sprint(len(rest), " further series")})
 		}
-		one := Series{ID: id(labels), Labels: labels}
-		if len(labels) > labelsLimit {
-			one.Labels = strings.ToValidUTF8(labels[:labelsLimit], "") + "..."
-		}
-		all = append(all, one)
+		all = append(all, Series{ID: id(labels), Labels: natural.Cut(labels, labelsLimit)})
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -105,9 +106,5 @@ func WithheldFor(changes []model.PackageChange, sources map[string]string) (list
 
 // ShortReason shortens a text to ReasonLimit.
 func ShortReason(text string) string {
-	text = strings.Join(strings.Fields(text), " ")
-	if len(text) <= ReasonLimit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:ReasonLimit-len("...")], "") + "..."
+	return natural.Fit(strings.Join(strings.Fields(text), " "), ReasonLimit)
 }

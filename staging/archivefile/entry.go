@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // Entry is one regular file of the archive.
@@ -31,9 +33,7 @@ type Entry struct {
 
 // entryError returns the error for a file that a package may not contain.
 func entryError(name string, cause error) error {
-	if len(name) > NameLimit {
-		name = name[:NameLimit] + "..."
-	}
+	name = natural.Cut(name, NameLimit)
 	return Refused("%q: %v; a package may contain only plain files and directories with clean relative names: build it with `theseus package build`", name, cause)
 }
 

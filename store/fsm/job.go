@@ -3,10 +3,10 @@ package fsm
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -210,9 +210,7 @@ func changeJob(e entry, id string, change func(*model.Job) error) error {
 // logJob appends to a job's log, truncating long lines and evicting the oldest.
 func logJob(e entry, j *model.Job, kind model.JobLine, lines ...string) error {
 	for _, line := range lines {
-		if len(line) > jobLine {
-			line = strings.ToValidUTF8(line[:jobLine], "") + "..."
-		}
+		line = natural.Cut(line, jobLine)
 		j.Log = append(j.Log, e.at+" "+line)
 	}
 	if surplus := len(j.Log) - jobLines; surplus > 0 {

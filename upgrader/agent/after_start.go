@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/step"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // RunAfterStart runs the after-start command of a service's current manifest. It repeats a failing one while
@@ -60,8 +60,8 @@ func (t *Task) watchAfterStart(ctx context.Context, service string, began time.T
 			return step.Failure("after-start was cancelled, because the instance has died: " + r.Reason)
 		}
 		if time.Since(began) >= limit && len(done) == 0 {
-			return step.Failure("after-start did not end within " + rollout.Span(limit))
+			return step.Failure("after-start did not end within " + timetext.Span(limit))
 		}
-		t.Announce(fmt.Sprintf("%s waits up to %s for the after-start of %s", t.Self.Name, rollout.Span(limit), service))
+		t.Announce(fmt.Sprintf("%s waits up to %s for the after-start of %s", t.Self.Name, timetext.Span(limit), service))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/store/fsm"
@@ -30,7 +31,7 @@ func (t *Task) awaitOtherLeader(ctx context.Context, service string, limit time.
 		return false, nil
 	})
 	if step.IsFailure(err) {
-		err = fmt.Errorf("hand-over: %w after %s", err, rollout.Span(limit))
+		err = fmt.Errorf("hand-over: %w after %s", err, timetext.Span(limit))
 	}
 	return leader, err
 }
@@ -127,7 +128,7 @@ func (t *Task) handOverCluster(ctx context.Context) (err error) {
 
 // noteHandOver adds a line to the transcript of a turn.
 func (t *Task) noteHandOver(ctx context.Context, service, leader string, began time.Time) {
-	took := rollout.Span(time.Since(began).Round(time.Millisecond))
+	took := timetext.Span(time.Since(began).Round(time.Millisecond))
 	note := fmt.Sprintf("%s: %s: %s%s in %s", t.Self.Name, service, rollout.HandedOver, leader, took)
 	if t.Log.Info("transferred the leadership of a service", "service", service, "to", leader); !t.HasTurn(t.Upgrade) {
 		return

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/step"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // HealthWaitOf returns the run option health-wait, or 0.
@@ -41,7 +41,7 @@ func (t *Turn) AwaitHealthy(ctx context.Context, others bool) (o Observation, er
 	if o.Hopeless() {
 		return o, t.describe(ctx, o, "", "", err)
 	}
-	return o, t.describe(ctx, o, "not healthy within "+rollout.Span(limit)+": ", "after "+rollout.Span(limit)+", ", err)
+	return o, t.describe(ctx, o, "not healthy within "+timetext.Span(limit)+": ", "after "+timetext.Span(limit)+", ", err)
 }
 
 // describe puts the words for a service's or a host's turn before the failure of an observation. A service's undo adds its own log.

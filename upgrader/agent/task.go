@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
@@ -98,7 +99,7 @@ func (t *Task) Await(ctx context.Context, limit time.Duration, what string, try 
 			return cmp.Or(ctx.Err(), err)
 		}
 		if waited >= 3*t.Poll && !announced {
-			t.Announce(fmt.Sprintf("%s waits up to %s for %s: %v", t.Self.Name, rollout.Span(limit), what, err))
+			t.Announce(fmt.Sprintf("%s waits up to %s for %s: %v", t.Self.Name, timetext.Span(limit), what, err))
 			announced = true
 		}
 		if err := sleep.OrErr(ctx, min(max(waited/4, t.Poll/50), t.Poll, limit-waited)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -67,7 +68,7 @@ func formatEstimate(d time.Duration) string {
 	case d <= 0:
 		return ""
 	case d < 10*time.Second:
-		return rollout.Span(max(d.Round(100*time.Millisecond), 100*time.Millisecond))
+		return timetext.Span(max(d.Round(100*time.Millisecond), 100*time.Millisecond))
 	}
-	return rollout.Span(d.Round(time.Second))
+	return timetext.Span(d.Round(time.Second))
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -153,5 +154,5 @@ func formatRoughly(d time.Duration) string {
 	case d < 2*time.Minute:
 		return d.Round(time.Second).String()
 	}
-	return rollout.Span(d.Round(time.Minute))
+	return timetext.Span(d.Round(time.Minute))
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -51,7 +52,7 @@ func (c *Checker) answerEstimate(ctx context.Context, in json.RawMessage) (any, 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, q.Within, fmt.Errorf("it was not done within %s", rollout.Span(q.Within)))
+	ctx, cancel := context.WithTimeoutCause(ctx, q.Within, fmt.Errorf("it was not done within %s", timetext.Span(q.Within)))
 	defer cancel()
 	all := []Estimate{}
 	for _, name := range rollout.Unfinished(up, model.Expand, model.Migrate) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/throttle"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
@@ -115,7 +116,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 	var t preflight.TrialResult
 	err := c.Cluster.Call(ctx, m.ID, pathCheck, ledger.Ask(c.Records, p.Upgrade), &t)
 	if err != nil && o.Await > 0 && !peer.IsAnswer(err) {
-		row.Note = fmt.Sprintf("does not answer: the start waits %s for it, and its trial run follows then", rollout.Span(o.Await))
+		row.Note = fmt.Sprintf("does not answer: the start waits %s for it, and its trial run follows then", timetext.Span(o.Await))
 		return
 	}
 	if err != nil {

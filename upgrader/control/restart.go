@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // StartRestart starts a rolling restart of a service, with the run options in body, and returns the ID of the run. A restart
@@ -22,7 +22,7 @@ func (s *Service) StartRestart(ctx context.Context, service string, body []byte,
 	}
 	check := func() (Draft, error) { return s.checkRestart(ctx, service, o, by) }
 	return StartDraft(check, func(d Draft) error {
-		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(d.Upgrade.Options.Probation))
+		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, timetext.Span(d.Upgrade.Options.Probation))
 		note += AcceptedFindings(by, d.Findings)
 		return s.Propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *d.Upgrade, Beside: d.Beside, Note: note})
 	})

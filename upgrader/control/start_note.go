@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/manifest"
@@ -22,7 +23,7 @@ func FirstNote(p ledger.Picture, o model.Options, by string) string {
 	}
 	from, to := service.Versions(p.Upgrade)
 	note := fmt.Sprintf("%s by %s: %s, %s per member, probation %s",
-		verb, by, kind.Of(p.Upgrade).Change(p.Upgrade.Archive, p.Cluster.Version, from, to), rollout.Span(o.Deadline), rollout.Span(o.Probation))
+		verb, by, kind.Of(p.Upgrade).Change(p.Upgrade.Archive, p.Cluster.Version, from, to), timetext.Span(o.Deadline), timetext.Span(o.Probation))
 	if only := kind.Of(p.Upgrade).Only(p.Upgrade.Archive); len(only) > 0 {
 		note += ", only " + strings.Join(report.Names(p, only), ", ")
 	}
@@ -79,7 +80,7 @@ func completionText(p ledger.Picture, o model.Options) string {
 		case o.Hold:
 			before = "waits for `theseus system upgrade complete`"
 		case o.Soak > 0 && !service.StartsAtPoint(p.Upgrade):
-			before = "soaks for " + rollout.Span(o.Soak)
+			before = "soaks for " + timetext.Span(o.Soak)
 		}
 		return before + " before its point of no return: " + strings.Join(point.When, ", ")
 	}
@@ -91,7 +92,7 @@ func completionText(p ledger.Picture, o model.Options) string {
 	case o.Hold, o.Mode == model.ModeBackground:
 		return "waits for `theseus system upgrade complete` at the end, and " + back
 	case o.Soak > 0:
-		return fmt.Sprintf("soaks for %s at the end, %s, and completes", rollout.Span(o.Soak), back)
+		return fmt.Sprintf("soaks for %s at the end, %s, and completes", timetext.Span(o.Soak), back)
 	}
 	return "completes immediately at the end, and cannot be rolled back after that"
 }

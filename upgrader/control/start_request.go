@@ -224,7 +224,7 @@ func (o *StartRequest) parseSchedule(r StartBody, now time.Time) error {
 // ago formats an age in minutes or, from two days on, in days.
 func ago(d time.Duration) string {
 	if d < 48*time.Hour {
-		return rollout.Span(d.Truncate(time.Minute))
+		return timetext.Span(d.Truncate(time.Minute))
 	}
 	return fmt.Sprintf("%d days", d/(24*time.Hour))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -28,7 +29,7 @@ func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) erro
 	if err := crash.Point("transfer", func() error { return d.Cluster.HandOver(ctx, to) }); err != nil || p.Upgrade == nil {
 		return err
 	}
-	leader, took := p.Members[to].Name, rollout.Span(d.Now().Sub(began).Round(time.Millisecond))
+	leader, took := p.Members[to].Name, timetext.Span(d.Now().Sub(began).Round(time.Millisecond))
 	op, body := fsm.UpgradeEvent{ID: p.Upgrade.ID, Member: d.Self.ID, Leader: leader, Took: took,
 		Note: fmt.Sprintf("%s: %s%s in %s", d.Self.Name, rollout.HandedOver, leader, took)}.Command(p.Cluster)
 	if err := d.Propose(ctx, op, body); err != nil {

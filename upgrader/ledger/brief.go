@@ -3,6 +3,7 @@ package ledger
 import (
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -38,8 +39,5 @@ const whyLimit = 500
 // Brief formats an error as one short line for the record.
 func Brief(err error) string {
 	text := strings.Join(strings.Fields(err.Error()), " ")
-	if len(text) > whyLimit {
-		text = strings.ToValidUTF8(text[:whyLimit], "") + "..."
-	}
-	return text
+	return natural.Cut(text, whyLimit)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/logtail"
@@ -95,7 +96,7 @@ func (r *Runner) finalCheck(ctx context.Context, up *model.Upgrade, before func(
 }
 
 func (r *Runner) check(ctx context.Context, up *model.Upgrade, m model.Migration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, checkLimit, fmt.Errorf("it took longer than %s", rollout.Span(checkLimit)))
+	ctx, cancel := context.WithTimeoutCause(ctx, checkLimit, fmt.Errorf("it took longer than %s", timetext.Span(checkLimit)))
 	defer cancel()
 	_, err := r.runReadOnly(ctx, up, m, verbCheck)
 	return err

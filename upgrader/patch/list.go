@@ -113,7 +113,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	switch row := *up.Member(id); {
 	case up.TurnOf(id) != nil:
 		since := timetext.Stored(cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since))
-		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
+		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + timetext.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed && patch.TakenBack(row):
 		return "undone"
 	case row.Step == model.StepFailed && !patch.Kind.LeftIll(row):

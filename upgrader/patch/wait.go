@@ -17,7 +17,6 @@ import (
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/agent/local"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // wait is a model.PatchWait with the details that its row of waitTable needs.
@@ -162,7 +161,7 @@ var (
 	afterDeadline = patience{"after `--deadline`", func(f facts, w wait) bool { return f.age(w.Since) >= f.ByID(w.Run).Options.Deadline }}
 
 	// A host whose installation has failed without a change normally reports its health within seconds.
-	onceIll = patience{"at once; after " + rollout.Span(repairGrace) + " if nothing was installed", func(f facts, w wait) bool {
+	onceIll = patience{"at once; after " + timetext.Span(repairGrace) + " if nothing was installed", func(f facts, w wait) bool {
 		return patch.NeedsOperator(f.ByID(w.Run)) || f.age(w.Since) >= repairGrace
 	}}
 
@@ -173,7 +172,7 @@ var (
 func (f facts) age(since string) time.Duration { return f.now.Sub(timetext.Stored(since)) }
 
 func after(d time.Duration) patience {
-	return patience{"after " + rollout.Span(d), func(f facts, w wait) bool { return f.age(w.Since) >= d }}
+	return patience{"after " + timetext.Span(d), func(f facts, w wait) bool { return f.age(w.Since) >= d }}
 }
 
 // afterCycles counts whole cycles of a schedule: an opening of the window, the bake, and the opening in or after which that ends.

@@ -85,16 +85,16 @@ func bakeWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
 	up := p.Upgrade
 	whole, first := spec.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
-	w.Await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole)))
+	w.Await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), timetext.Span(whole)))
 	switch {
 	case up.Bake == nil:
 	case spec.AwaitsApproval(up):
 		w.Subject, w.Since = up.Bake.Wait.Why, up.Bake.Wait.Since
 		w.Options[0] = offer("theseus run approve "+target.Short(up.ID), "")
 	case up.Bake.Wait != nil:
-		w.Subject += ", of which " + rollout.Span((up.Bake.Passed - up.Bake.Earlier).Round(time.Second)) + " have passed"
+		w.Subject += ", of which " + timetext.Span((up.Bake.Passed - up.Bake.Earlier).Round(time.Second)) + " have passed"
 		if up.Bake.Earlier > 0 {
-			w.Subject += ", and " + rollout.Span(up.Bake.Earlier.Round(time.Second)) + " are waived or were done before"
+			w.Subject += ", and " + timetext.Span(up.Bake.Earlier.Round(time.Second)) + " are waived or were done before"
 		}
 		w.Subject += "; the bake is paused"
 		w.Why = up.Bake.Wait.Why

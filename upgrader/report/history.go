@@ -268,9 +268,9 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 }
 
 func optionsOf(o model.Options, members map[string]model.Member) view.PastOptions {
-	out := view.PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
+	out := view.PastOptions{Deadline: timetext.Span(o.Deadline), Probation: timetext.Span(o.Probation), Window: o.Window}
 	if o.Soak > 0 {
-		out.Soak = rollout.Span(o.Soak)
+		out.Soak = timetext.Span(o.Soak)
 	}
 	for _, id := range o.Exclude {
 		out.Exclude = append(out.Exclude, cmp.Or(members[id].Name, id))
@@ -285,5 +285,5 @@ func between(from, to string) string {
 	if !known {
 		return ""
 	}
-	return rollout.Span(max(0, d.Round(time.Millisecond)))
+	return timetext.Span(max(0, d.Round(time.Millisecond)))
 }

@@ -3,9 +3,9 @@ package report
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/report/view"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // impactsOf returns the impact on each member that was probed in the last run, by ID.
@@ -25,4 +25,4 @@ func impactsOf(up *model.Upgrade) map[string]*view.Impact {
 }
 
 // Millis formats a duration to the millisecond: 312ms.
-func Millis(d time.Duration) string { return rollout.Span(d.Round(time.Millisecond)) }
+func Millis(d time.Duration) string { return timetext.Span(d.Round(time.Millisecond)) }

@@ -378,7 +378,7 @@ func formatProgress(m model.MigrationProgress) string {
 	}
 	text := fmt.Sprintf("%d of %d items, %d %%", m.Done, m.Total, m.Percent)
 	if m.ETA >= 0 {
-		text += fmt.Sprintf(", about %s left", rollout.Span(time.Duration(m.ETA)*time.Second))
+		text += fmt.Sprintf(", about %s left", timetext.Span(time.Duration(m.ETA)*time.Second))
 	}
 	return text
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
@@ -110,7 +111,7 @@ func pointWait(p ledger.Picture) *view.WaitingFor {
 		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {
 		w.Subject = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s",
-			rollout.Span(up.Options.Soak), rollout.PointText(up, up.Pass))
+			timetext.Span(up.Options.Soak), rollout.PointText(up, up.Pass))
 		w.Until, w.Then = pointSoaksUntil(up), "the next host takes that step"
 		w.Options = append([]choice{spec.Wait}, w.Options...)
 	}

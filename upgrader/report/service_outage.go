@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service/outage"
@@ -181,7 +182,7 @@ func RefuseUndo(p ledger.Picture) error {
 func RefuseRisks(up *model.Upgrade, risks []string, started string) error {
 	lines := []string{runName(up) + " was not rolled back, because " + outage.UndoWarning(up, risks)}
 	if saved := outage.SavedAt(up.Outage); !saved.IsZero() {
-		lines = append(lines, "the backup is "+rollout.Span(max(time.Since(saved), time.Second).Round(time.Second))+" old")
+		lines = append(lines, "the backup is "+timetext.Span(max(time.Since(saved), time.Second).Round(time.Second))+" old")
 	}
 	if started != "" {
 		lines = append(lines, started)

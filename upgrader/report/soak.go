@@ -33,7 +33,7 @@ func soakWait(p ledger.Picture) *view.WaitingFor {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}
 	return &view.WaitingFor{
-		Subject: fmt.Sprintf("the end of the soak of %s: %s", rollout.Span(up.Options.Soak), back),
+		Subject: fmt.Sprintf("the end of the soak of %s: %s", timetext.Span(up.Options.Soak), back),
 		Since:   up.Since, Until: SoaksUntil(up), Then: then,
 		Options: []choice{spec.Wait, choose.Complete, choose.Rollback},
 	}

@@ -215,7 +215,7 @@ func verifyingWait(p ledger.Picture) string {
 }
 
 func atMost(up *model.Upgrade) string {
-	return fmt.Sprintf(", %s at most", rollout.Span(rollout.Limit(up)))
+	return fmt.Sprintf(", %s at most", timetext.Span(rollout.Limit(up)))
 }
 
 // until returns the latest end of the current wait, and what happens then. It is only for display: the actual

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/service"
@@ -101,9 +102,9 @@ func (v Situation) failure() string {
 				why = append(why, names+": "+strings.Join(p.Findings, ", "))
 			}
 		case v.U.Phase == model.PhaseChecking && p.Checked != v.U.Runs:
-			why = append(why, v.name(p.ID)+": no answer from "+v.kind().OwnCheck+" within "+Span(Limit(v.U)))
+			why = append(why, v.name(p.ID)+": no answer from "+v.kind().OwnCheck+" within "+timetext.Span(Limit(v.U)))
 		case v.U.Phase == model.PhaseVerifying && !p.Verified:
-			why = append(why, v.name(p.ID)+": not verified within "+Span(Limit(v.U))+unhealthyThere(v.Members[p.ID]))
+			why = append(why, v.name(p.ID)+": not verified within "+timetext.Span(Limit(v.U))+unhealthyThere(v.Members[p.ID]))
 		}
 	}
 	why = slices.Compact(why) // a host has a row for each of its services
@@ -117,22 +118,22 @@ func (v Situation) failure() string {
 		}
 	}
 	if v.U.Phase == model.PhaseChecking && allChecked(v) && needsBackup(v) {
-		why = append(why, "no backup could be made within "+Span(Limit(v.U))+v.obstacleSuffix())
+		why = append(why, "no backup could be made within "+timetext.Span(Limit(v.U))+v.obstacleSuffix())
 	}
 	if v.U.Phase == model.PhaseChecking && allChecked(v) && len(why) == 0 && !DataChecked(v.whole) {
-		why = append(why, "the checks of the migrations did not end within "+Span(Limit(v.U))+v.obstacleSuffix())
+		why = append(why, "the checks of the migrations did not end within "+timetext.Span(Limit(v.U))+v.obstacleSuffix())
 	}
 	if len(why) == 0 && canaryPending(v) {
-		why = append(why, "the check that "+v.name(v.canary())+" works did not end within "+Span(Limit(v.U))+v.obstacleSuffix())
+		why = append(why, "the check that "+v.name(v.canary())+" works did not end within "+timetext.Span(Limit(v.U))+v.obstacleSuffix())
 	}
 	if len(why) == 0 && v.waiting() == nil {
-		why = append(why, "leadership could not be handed over to an upgraded member within "+Span(Limit(v.U)))
+		why = append(why, "leadership could not be handed over to an upgraded member within "+timetext.Span(Limit(v.U)))
 	}
 	if len(why) == 0 && v.Answered != nil {
 		why = v.grantBlockers()
 	}
 	if len(why) == 0 {
-		why = append(why, "no member could get the turn within "+Span(Limit(v.U))+v.obstacleSuffix())
+		why = append(why, "no member could get the turn within "+timetext.Span(Limit(v.U))+v.obstacleSuffix())
 	}
 	if lost := unrevertable(v); len(lost) > 0 && v.U.Options.OnFailure == model.OnFailureRollback {
 		why = append(why, "not rolled back, because the previous binary is missing on "+strings.Join(lost, ", "))
@@ -154,13 +155,13 @@ func (v Situation) failure() string {
 // would result.
 func (v Situation) grantBlockers() (why []string) {
 	if !v.kind().RestartsMember {
-		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.obstacle()}
+		return []string{"no host could get the turn within " + timetext.Span(Limit(v.U)) + ": " + v.obstacle()}
 	}
 	if short := v.quorumShortfall(); short != "" {
 		return []string{short}
 	}
 	for _, id := range v.silent() {
-		why = append(why, v.name(id)+": did not answer for "+Span(Limit(v.U))+", so no member could restart")
+		why = append(why, v.name(id)+": did not answer for "+timetext.Span(Limit(v.U))+", so no member could restart")
 	}
 	return why
 }
@@ -357,16 +358,16 @@ func Mislabel(m model.Member, a model.Archive) string {
 }
 
 func failTurn(v Situation) Action {
-	reason := "not back within " + Span(Limit(v.U))
+	reason := "not back within " + timetext.Span(Limit(v.U))
 	switch {
 	case trialRunFailed(v):
 		reason = strings.Join(v.p.Findings, ", ")
 	case v.kind().AnyProcessResumes && v.turn.Claimed:
-		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, Span(Limit(v.U)), v.obstacleSuffix())
+		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, timetext.Span(Limit(v.U)), v.obstacleSuffix())
 	case v.is(holder) && swapAttemptsExhausted(v):
 		reason = fmt.Sprintf("restarted before the swap in %d attempts", Attempts)
 	case v.step == model.StepWaiting, v.step == model.StepReverting:
-		reason = "did not take its turn within " + Span(Limit(v.U)) + v.obstacleSuffix()
+		reason = "did not take its turn within " + timetext.Span(Limit(v.U)) + v.obstacleSuffix()
 	}
 	return v.stepTo(model.StepFailed, v.p.Boot, reason, false)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
@@ -27,7 +28,7 @@ func recordBake(v Situation) Action {
 	whole := spec.BakeTime(v.U.Options)
 	c := fsm.RunBake{ID: v.U.ID, Run: v.U.Runs, Bake: model.Bake{Passed: min(v.Baked, whole)}}
 	if v.U.Bake == nil {
-		c.Note = "the first hosts are done, and bake for " + Span(whole)
+		c.Note = "the first hosts are done, and bake for " + timetext.Span(whole)
 	} else {
 		c.Bake.Crashes = v.U.Bake.Crashes
 	}

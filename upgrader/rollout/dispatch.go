@@ -116,7 +116,7 @@ func Silent(name string) string { return name + " does not answer, and keeps its
 // NotReturned describes a host that has been silent in its turn for longer than ReturnLimit.
 func NotReturned(name string, o model.Options) string {
 	return fmt.Sprintf("%s has not returned within %s, and keeps its turn: bring it back, or end its turn with `theseus host give-up %[1]s`",
-		name, Span(ReturnLimit(o)))
+		name, timetext.Span(ReturnLimit(o)))
 }
 
 // noteHold records a hold that will not pass by itself. To wait for other turns is normal, and is not recorded.
@@ -156,7 +156,7 @@ func failHeld(v Situation) Action {
 	for _, row := range v.hostsToGo() {
 		ids = append(ids, row.ID)
 	}
-	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), Span(HoldLimit(v.U)))
+	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), timetext.Span(HoldLimit(v.U)))
 	if held := HeldUp(v.U, v.Members); held != "" {
 		final += ": " + held
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/spec"
@@ -28,7 +29,7 @@ func leaveSilentHost(v Situation) Action {
 			work := model.HostWork{LeftBehind: true}
 			return Action{Op: fsm.OpHostWork, Body: fsm.HostWork{ID: v.U.ID, Run: v.U.Runs, Member: row.ID, Work: work}}
 		}
-		why := "it has not answered for " + Span(v.silenceLimit())
+		why := "it has not answered for " + timetext.Span(v.silenceLimit())
 		return Action{Op: fsm.OpUpgradeChecked, Body: fsm.UpgradeChecked{ID: v.U.ID, Run: v.U.Runs, Member: row.ID,
 			Findings: []string{why}, Note: v.name(row.ID) + ": left behind: " + why}}
 	}

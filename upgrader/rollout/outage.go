@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/service/outage"
@@ -133,7 +134,7 @@ func (v Situation) stageFailure() string {
 	}
 	for _, in := range pending {
 		if early && v.Absent[in.Member] >= outageSilence {
-			why = append(why, v.name(in.Member)+": did not answer for "+Span(outageSilence))
+			why = append(why, v.name(in.Member)+": did not answer for "+timetext.Span(outageSilence))
 		}
 	}
 	if o.Stage == model.OutageTrying && outage.AwaitsRemoved(o, v.Members) {
@@ -145,9 +146,9 @@ func (v Situation) stageFailure() string {
 	switch {
 	case late && len(pending) > 0:
 		why = append(why, fmt.Sprintf("%s: no report on the stage %s within %s%s",
-			outage.Hosts(pending, v.Members), o.Stage, Span(Limit(v.U)), v.obstacleSuffix()))
+			outage.Hosts(pending, v.Members), o.Stage, timetext.Span(Limit(v.U)), v.obstacleSuffix()))
 	case late && len(why) == 0 && !stageDone(v):
-		why = append(why, fmt.Sprintf("the stage %s did not end within %s", o.Stage, Span(Limit(v.U))))
+		why = append(why, fmt.Sprintf("the stage %s did not end within %s", o.Stage, timetext.Span(Limit(v.U))))
 	case !early && len(pending) > 0:
 		return "" // the other hosts' reports decide how it goes on
 	}

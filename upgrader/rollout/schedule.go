@@ -114,7 +114,7 @@ func TooLate(up *model.Upgrade, at time.Time) string {
 	if refused := ScheduleIssues(up); len(refused) > 0 {
 		reason = refused[len(refused)-1]
 	}
-	return fmt.Sprintf("it could not start within %s of %s: %s", Span(StartGrace), at.UTC().Format(time.RFC3339), reason)
+	return fmt.Sprintf("it could not start within %s of %s: %s", timetext.Span(StartGrace), at.UTC().Format(time.RFC3339), reason)
 }
 
 // ScheduleText describes the wait for a scheduled start.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/store/fsm"
@@ -84,7 +85,7 @@ func stallTimedOut(v Situation) bool {
 }
 
 func pauseStalled(v Situation) Action {
-	why := "no progress for " + Span(StallOf(v.U, v.Job.Action))
+	why := "no progress for " + timetext.Span(StallOf(v.U, v.Job.Action))
 	return Action{Op: fsm.OpJobPace, Body: fsm.JobPace{ID: v.Job.ID, Rate: v.Job.Migration.Rate, Paused: StalledBy + why,
 		Stalled: true,
 		Note:    "paused automatically: " + why + "; other writes are accepted again"}}

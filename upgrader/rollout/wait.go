@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/legacy"
@@ -161,9 +160,6 @@ func (c *Clock) Passed(w model.Wait, key string, now time.Time) time.Duration {
 
 // Due reports whether another 5% of the limit has passed since the wait was last recorded.
 func (c *Clock) Due(passed, limit time.Duration) bool { return passed-c.Told >= limit/20 }
-
-// Span formats a duration without trailing zero units: 1h instead of 1h0m0s.
-func Span(d time.Duration) string { return timetext.Span(d) }
 
 // Fragments of transcript lines. They must not change, because clusters below protocol level 7
 // depend on their wording.

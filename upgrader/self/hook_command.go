@@ -10,7 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/child"
 	"github.com/theseusd/theseus/internal/text/scrub"
-	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/internal/text/timetext"
 )
 
 const (
@@ -41,7 +41,7 @@ func (r *Hooks) run(ctx context.Context, which, path string, t turn) error {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay) && cmd.ProcessState.Success():
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		err = fmt.Errorf("timed out after %s", rollout.Span(limit))
+		err = fmt.Errorf("timed out after %s", timetext.Span(limit))
 	}
 	return fmt.Errorf("%s hook %s: %w%s", which, path, err, scrub.Output(output.String()))
 }

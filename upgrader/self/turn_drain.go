@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -44,7 +45,7 @@ func (h *Turn) Drain(ctx context.Context, p ledger.Picture) error {
 	}
 	err = crash.Point("leave", func() error {
 		return h.step(ctx, up, model.StepDraining, model.StepLeaving, "",
-			h.Self.Name+": "+legacy.Restarting+rollout.Span(up.Options.Deadline)+")")
+			h.Self.Name+": "+legacy.Restarting+timetext.Span(up.Options.Deadline)+")")
 	})
 	if err == nil {
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/local"
@@ -150,7 +151,7 @@ func (a asker) agreeOn(ctx context.Context, q checkQuestion) (verdict, error) {
 		}
 		differs = err
 		if q.announce != nil && time.Since(began) >= 3*a.Poll {
-			q.announce(fmt.Sprintf("waits up to %s for the hosts to agree: %s", rollout.Span(q.wait), separate.answers()))
+			q.announce(fmt.Sprintf("waits up to %s for the hosts to agree: %s", timetext.Span(q.wait), separate.answers()))
 			q.announce = nil
 		}
 		if !sleep.For(ctx, a.Poll) {

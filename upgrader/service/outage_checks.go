@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/service/outage"
@@ -166,7 +167,7 @@ func (a *Agent) askBeforeStart(ctx context.Context, up *model.Upgrade,
 	}
 	why := ledger.Brief(offlineErr)
 	if ctx.Err() != nil {
-		why = "the checks take longer than " + rollout.Span(announceLimit)
+		why = "the checks take longer than " + timetext.Span(announceLimit)
 	}
 	what := fmt.Sprintf("%s will be down if an offline migration has work to do, which is not known yet (%s)", up.Archive.Service, why)
 	return nil, new(outageFinding(model.Advice, what, ""))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/step"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -61,7 +62,7 @@ func (w *outageWork) awaitFirst(ctx context.Context, p *outagePart) error {
 	case last.Down, last.Crashed:
 		return step.Failure("exited at its start: " + last.Reason)
 	case !last.Hopeless():
-		return step.Failure("not healthy within " + rollout.Span(limit) + ": " + err.Error())
+		return step.Failure("not healthy within " + timetext.Span(limit) + ": " + err.Error())
 	}
 	return err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/staging/pack"
@@ -390,10 +391,10 @@ func migrationRows(w io.Writer, m model.Migration) {
 		about += ", memory " + staging.FormatSize(m.Memory)
 	}
 	if m.Deadline > 0 {
-		about += ", deadline " + staging.FormatAge(m.Deadline)
+		about += ", deadline " + manifest.FormatAge(m.Deadline)
 	}
 	if m.Stall > 0 {
-		about += ", stall " + staging.FormatAge(m.Stall)
+		about += ", stall " + manifest.FormatAge(m.Stall)
 	}
 	if m.Undo {
 		about += ", can be undone"
@@ -410,7 +411,7 @@ func rulesTable(w io.Writer, r model.Rules) {
 	table.Optional(w, "skips from", strings.Join(r.Skips, ", "))
 	table.Optional(w, "requires memory", staging.FormatSize(r.Memory))
 	table.Optional(w, "requires disk", staging.FormatSize(r.Disk))
-	table.Optional(w, "requires backup", staging.FormatAge(r.Backup))
+	table.Optional(w, "requires backup", manifest.FormatAge(r.Backup))
 	for _, name := range slices.Sorted(maps.Keys(r.Companions)) {
 		table.Row(w, "requires "+name, r.Companions[name])
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/spec"
@@ -112,9 +113,9 @@ func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error 
 	if err != nil || earlier-up.Bake.Earlier <= spec.BakeStep(up.Options) {
 		return err
 	}
-	note := "its updates have " + rollout.Span(earlier.Truncate(time.Second)) + " of the bake behind them"
+	note := "its updates have " + timetext.Span(earlier.Truncate(time.Second)) + " of the bake behind them"
 	if w.consent.waived {
-		note = "an approval shortens the bake by " + rollout.Span(earlier.Truncate(time.Second))
+		note = "an approval shortens the bake by " + timetext.Span(earlier.Truncate(time.Second))
 	}
 	return w.Propose(ctx, fsm.OpRunBake,
 		fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Earlier: earlier}, Note: note})

@@ -12,11 +12,11 @@ import (
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/agent/step"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // install stops or shields the services that the patch affects, and waits for the package manager without a time limit.
@@ -95,12 +95,12 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 				return err
 			}
 		case progress.Waits != "" && time.Since(began) > t.Options.Deadline:
-			return step.Failure(fmt.Sprintf("the installation could not begin within %s: %s", rollout.Span(t.Options.Deadline), progress.Waits))
+			return step.Failure(fmt.Sprintf("the installation could not begin within %s: %s", timetext.Span(t.Options.Deadline), progress.Waits))
 		case progress.Waits != "":
 			t.Announce(t.Self.Name + ": " + progress.Waits)
 		case time.Since(began) > t.Options.Deadline:
 			t.Announce(fmt.Sprintf("the package manager on %s has run for more than %s, and is never killed: "+
-				"see `systemctl status theseus-patch` there", t.Self.Name, rollout.Span(t.Options.Deadline)))
+				"see `systemctl status theseus-patch` there", t.Self.Name, timetext.Span(t.Options.Deadline)))
 		default:
 			t.Announce("")
 		}

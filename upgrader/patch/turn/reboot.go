@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/host/boot"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/step"
@@ -95,7 +96,7 @@ func (t *turn) awaitNewBoot(ctx context.Context, old string) error {
 		case time.Since(began) <= limit:
 		case err == nil:
 			return step.Failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; "+
-				"look for the cause in its journal, and in the reboot command if %s sets one", rollout.Span(limit), system.ConfigFile))
+				"look for the cause in its journal, and in the reboot command if %s sets one", timetext.Span(limit), system.ConfigFile))
 		default:
 			t.Announce(fmt.Sprintf("%s cannot tell whether it has rebooted: %s", t.Self.Name, ledger.Brief(err)))
 		}

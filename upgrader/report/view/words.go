@@ -24,8 +24,7 @@ func headline(sentences ...string) string {
 			return text
 		}
 	}
-	last := sentences[len(sentences)-1]
-	return strings.ToValidUTF8(last[:HeadlineLimit-len("...")], "") + "..."
+	return natural.Fit(sentences[len(sentences)-1], HeadlineLimit)
 }
 
 // sentence ends a text with a full stop. It capitalises only an article or a pronoun, since a host's name must keep its case.
