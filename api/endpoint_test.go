@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -57,7 +58,7 @@ func TestRoutes_DeclareTheirInputs(t *testing.T) {
 		}
 		for _, name := range e.Params {
 			fewer := e
-			fewer.Params = slices.DeleteFunc(slices.Clone(e.Params), func(p string) bool { return p == name })
+			fewer.Params = lists.Without(e.Params, func(p string) bool { return p == name })
 			if logged, _ := m.through(r, fewer); !strings.Contains(logged, caught+name+",") {
 				t.Errorf("%s %s takes %s, and its handler does not read it", r.Method, r.Path, name)
 			}

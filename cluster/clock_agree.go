@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 )
 
@@ -43,7 +44,7 @@ func withSelf(group []clockReading) bool { return slices.Contains(group, clockRe
 
 // clockDisagreement describes the first clock that is far from the local one, or returns "".
 func clockDisagreement(readings []clockReading) string {
-	far := slices.DeleteFunc(slices.Clone(readings), func(r clockReading) bool { return r.ahead.Abs() <= maxSkew })
+	far := lists.Without(readings, func(r clockReading) bool { return r.ahead.Abs() <= maxSkew })
 	if len(far) == 0 {
 		return ""
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -69,7 +70,7 @@ func (n *Node) checkRole(ctx context.Context, c fsm.MemberRole) (changes bool, e
 	if !c.Observer {
 		voters = append(voters, c.ID)
 	}
-	up := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return !slices.Contains(alive, id) })
+	up := lists.Without(voters, func(id string) bool { return !slices.Contains(alive, id) })
 	switch {
 	case len(voters) == 0:
 		return false, model.Problemf(model.Conflict, "%s is the only voter: make another member a voter first", m.Name)

@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -42,7 +42,7 @@ func TestSetRole_KeepsQuorum(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 3)
 	leader := h.leader()
-	others := slices.DeleteFunc(slices.Clone(h.members), func(m *member) bool { return m == leader })
+	others := lists.Without(h.members, func(m *member) bool { return m == leader })
 	others[0].kill()
 	if err := leader.node.SetRole(h.ctx(), others[1].self.ID, true); model.KindOf(err) != model.Conflict {
 		t.Fatalf("a live voter beside a dead one: %v", err)

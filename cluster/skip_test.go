@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/cluster/datadir"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -98,7 +99,7 @@ func TestSkipEntry_SpreadsToAllMembers(t *testing.T) {
 	if skips, err := first.node.SkipWithOthers(h.ctx()); err != nil || skips {
 		t.Errorf("the member skipped the entry without a majority: %v", err)
 	}
-	rest := slices.DeleteFunc(slices.Clone(h.members[:4]), func(m *member) bool { return m == first || m == second })
+	rest := lists.Without(h.members[:4], func(m *member) bool { return m == first || m == second })
 	eventually(t, "the others are notified", func() error { return rest[0].reportsUnable(first, fmt.Sprintf("stopped at log entry %d", at.Index)) })
 	for _, m := range []*member{second, rest[0]} {
 		must(t, datadir.AskToSkip(m.dir, at))

@@ -4,10 +4,10 @@ package e2e
 
 import (
 	"net/http"
-	"slices"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -32,7 +32,7 @@ func TestSafeToStop_CorrectDuringTurnAndMigration(t *testing.T) {
 	})
 	a, err := c.Do(ctx, c.Members[0], get("/api/v3/system/consensus/safe-to-stop/"+holder))
 	answered(t, a, err, http.StatusConflict)
-	stopEach(t, c, slices.DeleteFunc(slices.Clone(c.Members), func(m *lab.Member) bool { return m.Name == holder }))
+	stopEach(t, c, lists.Without(c.Members, func(m *lab.Member) bool { return m.Name == holder }))
 
 	awaitMigration(t, c, c.Members[0], name, "some items to be moved", func(j model.Job) bool { return j.Done > 0 })
 	stopEach(t, c, c.Members)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/export"
@@ -142,7 +143,7 @@ func (l hostLab) host(name string) *lab.Host {
 }
 
 func (l hostLab) others(h *lab.Host) []*lab.Host {
-	return slices.DeleteFunc(slices.Clone(l.Hosts), func(other *lab.Host) bool { return other == h })
+	return lists.Without(l.Hosts, func(other *lab.Host) bool { return other == h })
 }
 
 func (l hostLab) await(what string, cond func() (bool, error)) {

@@ -7,13 +7,13 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // crash100 is 1.0.0 with crash points.
@@ -116,7 +116,7 @@ func killedOnce(t *testing.T, k kill, pick crashRoles) (died bool) {
 		victim = followers(t, c)[pick.follower]
 	}
 	before := must[lab.Snapshot](t)(c.Look(ctx))
-	survivors := slices.DeleteFunc(slices.Clone(c.Members), func(m *lab.Member) bool { return m == victim })
+	survivors := lists.Without(c.Members, func(m *lab.Member) bool { return m == victim })
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	check(t, c.Staged(ctx, survivors[pick.follower], archive(t, v110)))
 	check(t, os.Mkdir(filepath.Dir(crashMarker(victim)), 0o755))

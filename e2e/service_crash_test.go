@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -94,7 +95,7 @@ func awaitDeath(t *testing.T, kv *lab.KV) (dead int) {
 // restartAlone starts a dead member while the other members are down. If the service version is good, the
 // member must start its instance without them.
 func restartAlone(t *testing.T, kv *lab.KV, dead *lab.KVHost, good bool) {
-	ctx, others := testContext(t), slices.DeleteFunc(slices.Clone(kv.Hosts), func(h *lab.KVHost) bool { return h == dead })
+	ctx, others := testContext(t), lists.Without(kv.Hosts, func(h *lab.KVHost) bool { return h == dead })
 	for _, h := range others {
 		check(t, h.Kill(ctx))
 	}

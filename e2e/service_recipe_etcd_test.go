@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model/manifest"
 )
 
@@ -60,7 +61,7 @@ func TestRecipe_Etcd(t *testing.T) {
 	in.sh("head -c 20 etcd.db | tail -c 4 | od -An -tx1 | grep 'ed da 0c ed'") // the magic number of bbolt
 	in.reports("usr/bin/etcd --version | sed -n 's/^etcd Version: //p'")
 	check(t, lab.Until(testContext(t), "one member to lead", func() (bool, error) {
-		leaders := slices.DeleteFunc(slices.Clone(members), func(m *recipeInstance) bool { _, err := m.run(manifest.Leader); return err != nil })
+		leaders := lists.Without(members, func(m *recipeInstance) bool { _, err := m.run(manifest.Leader); return err != nil })
 		return len(leaders) == 1, nil
 	}))
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // mayImport lists what each top-level folder may import, besides itself and internal. Test files are not checked.
@@ -87,7 +88,7 @@ func TestImports_JobsStandApart(t *testing.T) {
 		if !strings.HasPrefix(pkg, "upgrader/") || pkg == "upgrader/agent/wiring" {
 			continue
 		}
-		forbidden := slices.DeleteFunc(slices.Clone(jobs), func(job string) bool { return within(pkg, job) })
+		forbidden := lists.Without(jobs, func(job string) bool { return within(pkg, job) })
 		if within(pkg, "upgrader/agent") {
 			forbidden = append(forbidden, "host/adopt", "host/deploy", "host/patch", "host/installer", "host/rootcall")
 		} else if !within(pkg, jobs...) {

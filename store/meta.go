@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/text/strictjson"
-	"github.com/theseusd/theseus/store/fsm"
-
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // Keys in fsm.Meta for Raft's configuration and for the entry at which the store stopped.

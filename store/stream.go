@@ -9,11 +9,10 @@ import (
 	"io"
 	"path/filepath"
 
-	"github.com/theseusd/theseus/internal/text/strictjson"
-	"github.com/theseusd/theseus/store/blob"
-
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/store/blob"
 )
 
 // A snapshot stream consists of a 4-byte length, a JSON header of that length, the files that the

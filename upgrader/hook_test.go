@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -176,7 +176,7 @@ func TestPostHook_FailureIsOnlyLogged(t *testing.T) {
 		}
 	}
 	up := c.look("n1").Upgrade
-	got := slices.DeleteFunc(slices.Clone(up.Transcript), func(l string) bool { return !strings.Contains(l, "post hook") })
+	got := lists.Without(up.Transcript, func(l string) bool { return !strings.Contains(l, "post hook") })
 	if len(got) != 1 || !strings.Contains(got[0], ": exit status 1: no") || up.Member("n1").Step != model.StepDone {
 		t.Errorf("step %s, transcript %q", up.Member("n1").Step, got)
 	}

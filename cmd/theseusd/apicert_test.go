@@ -15,9 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/testrig/savedas"
-
 	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 )
 
 const certHost = "api.example.test"

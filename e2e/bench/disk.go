@@ -7,8 +7,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/theseusd/theseus/internal/os/sleep"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const probeEvery = 100 * time.Millisecond

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // operation is one request, as its client saw it.
@@ -52,7 +54,7 @@ const checkTimeout = 20 * time.Second
 // linearizable returns the keys whose history is not linearizable, and the undecided ones.
 func linearizable(all []operation) (bad, open []string) {
 	for key := range keys {
-		some := slices.DeleteFunc(slices.Clone(all), func(o operation) bool { return o.key != key })
+		some := lists.Without(all, func(o operation) bool { return o.key != key })
 		some = dropUnobserved(some)
 		result, info := porcupine.CheckOperationsVerbose(register(), events(some), checkTimeout)
 		switch result {

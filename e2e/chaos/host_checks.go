@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -185,7 +186,7 @@ func (t *hostRun) checkEstateEnd(ctx context.Context) error {
 	updated, err := t.updated(ctx, "app", t.version())
 	err = errors.Join(err, eventsErr, t.Each(ctx, `systemctl is-active app; test -z "$(dpkg --audit)"; test ! -e /run/reboot-required`))
 	for i, h := range t.Hosts {
-		runs := slices.DeleteFunc(slices.Clone(t.together), func(r estateRun) bool { return !slices.Contains(r.hosts, h.Name) })
+		runs := lists.Without(t.together, func(r estateRun) bool { return !slices.Contains(r.hosts, h.Name) })
 		if due := slices.ContainsFunc(runs, func(r estateRun) bool { return r.kind == "patch" }); due != slices.Contains(updated, h.Name) {
 			err = errors.Join(err, fmt.Errorf("%v have the update, which is wrong for %s", updated, h.Name))
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -118,7 +119,7 @@ func (t *hostRun) findTarget(ctx context.Context, holding *lab.Host) *lab.Host {
 }
 
 func (t *hostRun) except(h *lab.Host) []*lab.Host {
-	return slices.DeleteFunc(slices.Clone(t.Hosts), func(other *lab.Host) bool { return other == h })
+	return lists.Without(t.Hosts, func(other *lab.Host) bool { return other == h })
 }
 
 func (t *hostRun) inject(ctx context.Context, h *lab.Host) error {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // checkEachCanStop stops each member in turn, once the cluster reports it safe to stop, and writes through
@@ -83,5 +84,5 @@ func withinMinute(ctx context.Context, what string, cond func(context.Context) (
 }
 
 func (t *clusterRun) others(m *lab.Member) []*lab.Member {
-	return slices.DeleteFunc(slices.Clone(t.c.Members), func(o *lab.Member) bool { return o == m })
+	return lists.Without(t.c.Members, func(o *lab.Member) bool { return o == m })
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -316,7 +317,7 @@ func (c *Cluster) Followers(ctx context.Context) ([]*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(c.Members), func(m *Member) bool { return m == leader }), nil
+	return lists.Without(c.Members, func(m *Member) bool { return m == leader }), nil
 }
 
 // CLI runs theseus against m and returns its stdout.

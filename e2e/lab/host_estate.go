@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // Part returns a view of the network that has only the named hosts. Do not close it.
 func (n *Network) Part(names ...string) *Network {
 	part := *n
-	part.Hosts = slices.DeleteFunc(slices.Clone(n.Hosts), func(h *Host) bool { return !slices.Contains(names, h.Name) })
+	part.Hosts = lists.Without(n.Hosts, func(h *Host) bool { return !slices.Contains(names, h.Name) })
 	return &part
 }
 

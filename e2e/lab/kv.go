@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/model"
 )
@@ -247,7 +248,7 @@ func (c *Cluster) AwaitService(ctx context.Context, name string, hosts int) erro
 			if err := c.Get(ctx, m, "/api/v3/services/"+name+"?consistent=true", &s); err != nil {
 				return false, err
 			}
-			if healthy := slices.DeleteFunc(slices.Clone(s.Members), func(m model.ServiceMember) bool { return !m.Healthy }); len(healthy) != hosts {
+			if healthy := lists.Without(s.Members, func(m model.ServiceMember) bool { return !m.Healthy }); len(healthy) != hosts {
 				return false, fmt.Errorf("%s shows %+v", m.Name, s)
 			}
 		}

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // Traffic is a client of a service that sends one request after another. Read its fields after Stop.
@@ -48,7 +50,7 @@ func StartTraffic(ctx context.Context, send func(key int) error) *Traffic {
 func (c *Traffic) Lost(listing string) []string {
 	keys := strings.Fields(listing)
 	slices.Sort(keys)
-	return slices.DeleteFunc(slices.Clone(c.Acknowledged), func(key string) bool {
+	return lists.Without(c.Acknowledged, func(key string) bool {
 		_, found := slices.BinarySearch(keys, key)
 		return found
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/host/instance"
 	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/host/tree"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model/manifest"
@@ -28,7 +29,7 @@ func (a adopter) checkVersion(ctx context.Context, current records.Tree) (notes 
 		return nil, nil // a different version shows that the service was restarted
 	}
 	written, _ := tree.Written(a.TreeDir(current.Image), a.Index(current.Image)) // ignore the error: adopting again is how a lost index is repaired
-	changed := slices.Concat(slices.DeleteFunc(slices.Clone(a.earlier.Paths), a.Linked),
+	changed := slices.Concat(lists.Without(a.earlier.Paths, a.Linked),
 		slices.DeleteFunc(written, func(path string) bool { return !instance.IsCode(a.Root + path) }))
 	if len(changed) == 0 {
 		return nil, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/shellword"
@@ -78,7 +79,7 @@ func selectedPart(ctx context.Context, p pkgmgr.Patch, s pkgmgr.Selection, o pkg
 			return t, fmt.Errorf("resolve the %s updates: %w; patch without %s", kind, err, flag)
 		}
 		// apt may remove a package that the whole upgrade updates.
-		more = slices.DeleteFunc(slices.Clone(t.Removed), func(name string) bool {
+		more = lists.Without(t.Removed, func(name string) bool {
 			return whole.Version(name) == "" || slices.Contains(command, name)
 		})
 	}
@@ -93,7 +94,7 @@ func Confirm(ctx context.Context, p pkgmgr.Patch, c system.Config, t pkgmgr.Tran
 	if err := pin(p, t.Changes); err != nil {
 		return t, err
 	}
-	updates := slices.DeleteFunc(slices.Clone(t.Changes), system.IsNew)
+	updates := lists.Without(t.Changes, system.IsNew)
 	safe, err := rehearse(ctx, p, updates)
 	if err != nil {
 		return t, fmt.Errorf("resolve the updates: %w; see `apt-get --simulate dist-upgrade`", err)

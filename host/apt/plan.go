@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
@@ -86,7 +87,7 @@ func PlanUpgrade(ctx context.Context, c system.Config, options []string) (pkgmgr
 			return t, unknown
 		}
 		withheld = append(withheld, names...)
-		more := slices.DeleteFunc(slices.Clone(t.Removed), func(name string) bool { return c.WhyLeftOut(name, false) == "" })
+		more := lists.Without(t.Removed, func(name string) bool { return c.WhyLeftOut(name, false) == "" })
 		more = slices.DeleteFunc(more, func(name string) bool { return slices.Contains(holds, name) }) // the removal is refused later
 		for _, one := range t.Changes {
 			if slices.Contains(holds, one.Name) {

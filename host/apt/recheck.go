@@ -2,11 +2,11 @@ package apt
 
 import (
 	"context"
-	"slices"
 
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -15,7 +15,7 @@ func (Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, _ pkgmgr.Versions, 
 	if err := pin(p, changes); err != nil {
 		return nil, err
 	}
-	t, err := rehearse(ctx, p, slices.DeleteFunc(slices.Clone(changes), system.IsNew))
+	t, err := rehearse(ctx, p, lists.Without(changes, system.IsNew))
 	return t.Lacks(changes), err
 }
 

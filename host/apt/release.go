@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -130,7 +131,7 @@ func (v *view) ruleOut(ctx context.Context, releases []string) error {
 
 // offers is ReadOffers for the host's own lists. security holds the addresses of the security archives.
 func (v *view) offers(ctx context.Context, security []string) (pkgmgr.Offers, error) {
-	own := slices.DeleteFunc(slices.Clone(security), func(source string) bool { return v.indexes[source].isForeign() })
+	own := lists.Without(security, func(source string) bool { return v.indexes[source].isForeign() })
 	o, err := ReadOffers(ctx, v.options, func(source string) bool { return slices.Contains(own, source) })
 	if err != nil || v.preferences == "" {
 		return o, err

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // member is one entry of a tar archive. Its content is in the file from, or else in text.
@@ -124,7 +126,7 @@ func (e Paragraph) data(next successor) (all []member, listed []byte, err error)
 }
 
 func (e Paragraph) control(conffiles []byte) ([]member, error) {
-	fields := slices.DeleteFunc(slices.Clone(e.fields), func(field string) bool {
+	fields := lists.Without(e.fields, func(field string) bool {
 		name, _, _ := strings.Cut(field, ":")
 		return slices.Contains([]string{"Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited"}, name)
 	})

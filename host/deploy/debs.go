@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/records"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model/manifest"
@@ -68,7 +69,7 @@ func checkDebs(ctx context.Context, s records.Service, next manifest.Debs) error
 		return err
 	}
 	// Use dpkg's version for a package that the current tree has no record of.
-	adopted := slices.DeleteFunc(slices.Clone(installed), func(p deb.Package) bool {
+	adopted := lists.Without(installed, func(p deb.Package) bool {
 		return !slices.Contains(names, p.Name) && !slices.Contains(names, p.Name+":"+p.Arch)
 	})
 	if err := refuseOlder(next.Own, deb.Replace(adopted, v.Current.Debs.Own)); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
@@ -46,7 +47,7 @@ type origins struct {
 }
 
 func (o origins) add(ctx context.Context, changes []model.PackageChange) error {
-	missing := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return o.offers[one.Name] != nil })
+	missing := lists.Without(changes, func(one model.PackageChange) bool { return o.offers[one.Name] != nil })
 	if len(missing) > 0 {
 		more, err := query(ctx, cached, missing)
 		if err != nil {

@@ -1,12 +1,12 @@
 package installer
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
@@ -28,5 +28,5 @@ func FailedPackages(p pkgmgr.Patch, names []string) []string {
 			failed[system.BareName(name)] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !failed[system.BareName(name)] })
+	return lists.Without(names, func(name string) bool { return !failed[system.BareName(name)] })
 }

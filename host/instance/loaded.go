@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/host/disk"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
@@ -38,7 +39,7 @@ type Code struct {
 // overwritten its own. No file below the directory own counts as replaced.
 func LoadedCode(pids []int, command []string, own string) Code {
 	c := Code{Files: map[string]bool{}, own: own}
-	pids = slices.DeleteFunc(slices.Clone(pids), proc.InContainer) // its files do not come from the host's packages
+	pids = lists.Without(pids, proc.InContainer) // its files do not come from the host's packages
 	first := firstStart(pids)
 	searched := map[string]bool{}
 	for _, pid := range pids {

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/host/boot"
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/rpm"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
@@ -33,7 +34,7 @@ func RebootFor(changes []model.PackageChange) string {
 // another build has taken the place of the running kernel by then.
 func Next(pending []model.PackageChange) (changes, replaced bool) {
 	k := currentKernels("")
-	namesakes := slices.DeleteFunc(slices.Clone(pending), func(p model.PackageChange) bool { return !strings.Contains(p.Name, k.running) })
+	namesakes := lists.Without(pending, func(p model.PackageChange) bool { return !strings.Contains(p.Name, k.running) })
 	replaced = system.HasKernel(namesakes) || disk.ChangedAfter(k.image(k.running), BootTime())
 	return replaced || k.newer(k.next) || RebootFor(pending) != "", replaced
 }
@@ -45,7 +46,7 @@ func Unbooted(packages []string) []string {
 	if !replaced && !k.newer(k.newest) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(packages), func(name string) bool {
+	return lists.Without(packages, func(name string) bool {
 		ofKernel := system.IsKernel(name) || system.VersionedKernel.MatchString(name) || strings.HasPrefix(name, "kernel-modules")
 		return !ofKernel || !replaced && strings.Contains(name, k.running)
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/host/tree"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -48,7 +49,7 @@ func AddHostKeys(root string, keys []string) error {
 		}
 		pinned = trust.Keys()
 	}
-	added := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(pinned, key) })
+	added := lists.Without(keys, func(key string) bool { return slices.Contains(pinned, key) })
 	if len(added) == 0 {
 		return nil
 	}

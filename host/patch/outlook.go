@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/host/recipe"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/host/undo"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -126,7 +127,7 @@ func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch pkgmgr.Pa
 		return err
 	}
 	o.NoFallback = plan.Failure
-	pending := slices.DeleteFunc(slices.Clone(o.Packages), func(one model.PackageChange) bool { return one.LeftOut != "" })
+	pending := lists.Without(o.Packages, func(one model.PackageChange) bool { return one.LeftOut != "" })
 	if len(pending) == 0 {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/host/undo"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 )
@@ -65,7 +66,7 @@ func (l Local) addWayBack(n *host.Needs, p pkgmgr.Patch, run string) (err error)
 	case p.IsUndo():
 		n.Late, n.Early = nil, nil
 		if k, err = undo.ResolvedFrom(p); n.Pending {
-			down := slices.DeleteFunc(slices.Clone(n.Services), func(s string) bool { return n.Invocations[s] != "" })
+			down := lists.Without(n.Services, func(s string) bool { return n.Invocations[s] != "" })
 			n.Restart = n.WithDependents(append(down, n.Restart...))
 		}
 	case !c.Undo:

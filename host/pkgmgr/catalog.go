@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 )
@@ -52,7 +53,7 @@ func (p Patch) WithFate(ctx context.Context, wanted Fate, changes []model.Packag
 	if err != nil {
 		return nil, err
 	}
-	changes = slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return one.To == Replaced })
+	changes = lists.Without(changes, func(one model.PackageChange) bool { return one.To == Replaced })
 	if !slices.ContainsFunc(changes, now.lacks) {
 		return nil, nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 )
@@ -88,7 +89,7 @@ func (all CVEReadings) Fixes(changes []model.PackageChange) (groups []model.Fixe
 // without returns the readings without the updates that drop selects.
 func (all CVEReadings) without(drop func(model.PackageChange) bool) (rest CVEReadings) {
 	for _, r := range all {
-		r.Updates = slices.DeleteFunc(slices.Clone(r.Updates), drop)
+		r.Updates = lists.Without(r.Updates, drop)
 		if len(r.Updates) > 0 {
 			rest = append(rest, r)
 		}

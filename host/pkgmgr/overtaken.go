@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 )
@@ -39,7 +40,7 @@ func (p Patch) NoteBlocked(ctx context.Context, c system.Config, changes []model
 	if err != nil {
 		return err
 	}
-	open := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+	open := lists.Without(changes, func(one model.PackageChange) bool {
 		return overtaken(p.Manager, installed[one.Name], one) || installed.Has(one)
 	})
 	open, withheld := takeOut(open, p.Withheld())
@@ -98,7 +99,7 @@ func (p Patch) writeNames(file string, names []string) error {
 
 // Blocked names the updates in blockedFile, which the installation leaves out. It reads the result of Recheck.
 func (p Patch) Blocked(changes []model.PackageChange) []string {
-	updates := system.NamesOf(slices.DeleteFunc(slices.Clone(changes), system.IsNew))
+	updates := system.NamesOf(lists.Without(changes, system.IsNew))
 	blocked := strings.Fields(disk.ReadText(p.File(blockedFile)))
 	return slices.DeleteFunc(blocked, func(name string) bool { return !slices.Contains(updates, name) })
 }
@@ -106,7 +107,7 @@ func (p Patch) Blocked(changes []model.PackageChange) []string {
 // Remaining returns changes without the overtaken and the blocked ones.
 func (p Patch) Remaining(installed Versions, changes []model.PackageChange) []model.PackageChange {
 	blocked := strings.Fields(disk.ReadText(p.File(blockedFile)))
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+	return lists.Without(changes, func(one model.PackageChange) bool {
 		return overtaken(p.Manager, installed[one.Name], one) || slices.Contains(blocked, one.Name)
 	})
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
@@ -90,7 +91,7 @@ func (p Patch) Changed(ctx context.Context, changes []model.PackageChange) ([]mo
 	}
 	present := strings.Fields(string(names))
 	installed, err := p.Manager.Versions(ctx)
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+	return lists.Without(changes, func(one model.PackageChange) bool {
 		return !installed.Has(one) || slices.Contains(present, one.Name)
 	}), err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 )
@@ -79,7 +80,7 @@ func (o Offers) leftOut(t Transaction) (left []model.PackageChange) {
 			continue
 		}
 		one := model.PackageChange{Name: name, From: o.Installed[name]}
-		open := slices.DeleteFunc(slices.Clone(o.Fixes[name]), func(fix string) bool { return reached != "" && o.Compare(fix, reached) <= 0 })
+		open := lists.Without(o.Fixes[name], func(fix string) bool { return reached != "" && o.Compare(fix, reached) <= 0 })
 		if candidate := o.Candidates[name]; candidate != "" && reached == "" {
 			open = append(open, candidate)
 		}

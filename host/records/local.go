@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/disk"
 	"github.com/theseusd/theseus/host/recipe"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 )
@@ -55,7 +56,7 @@ func (s Service) describe() (d host.Service, listed bool) {
 		}
 		d.Issues = []string{err.Error()}
 	} else {
-		d.Issues = s.ReplacedLinks(slices.DeleteFunc(slices.Clone(v.Paths), s.hidden)) // Drift checks the paths that this user cannot stat
+		d.Issues = s.ReplacedLinks(lists.Without(v.Paths, s.hidden)) // Drift checks the paths that this user cannot stat
 	}
 	m := v.Current.Manifest
 	d.Version, d.Image, d.Timeout, d.Kept, d.Switching = m.Version, v.Current.Image, m.Timeout, v.Kept, v.Intent != nil

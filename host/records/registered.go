@@ -8,12 +8,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/disk"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/shellword"
@@ -148,7 +148,7 @@ func Has(root, name string) bool {
 }
 
 func (s Service) UnknownNeeds(m manifest.Service) string {
-	unknown := slices.DeleteFunc(slices.Clone(m.Needs), func(name string) bool {
+	unknown := lists.Without(m.Needs, func(name string) bool {
 		other := Service{s.Root, name}
 		return other.IsRegistered() || disk.Exists(other.File(AdoptionFile))
 	})

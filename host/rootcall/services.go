@@ -58,13 +58,13 @@ func checkHelper(s records.Service, reach func() error) error {
 	return nil
 }
 
-func (c Client) Install(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error {
-	o, err := deploy.OpenOffer(ctx, c.local.Local, pkg, size, lists)
+func (c Client) Install(ctx context.Context, pkg io.ReaderAt, size int64, keyLists []model.KeyList) error {
+	o, err := deploy.OpenOffer(ctx, c.local.Local, pkg, size, keyLists)
 	if err != nil {
 		return err
 	}
-	q := Request{Operation: OpInstall, Proof: o.Proof, Lists: lists, Size: size, Limit: 2 * records.InstallWait}
-	q.Services = slices.DeleteFunc(slices.Clone(o.Services), func(name string) bool { return !c.needsHelper(name) })
+	q := Request{Operation: OpInstall, Proof: o.Proof, Lists: keyLists, Size: size, Limit: 2 * records.InstallWait}
+	q.Services = lists.Without(o.Services, func(name string) bool { return !c.needsHelper(name) })
 	if len(q.Services) > 0 {
 		a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
 		if field := legacy.UnreadField(a.Error); field != "" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // Choice is the subject of an undo. The zero Choice is the host's last patch.
@@ -39,7 +40,7 @@ func (choice Choice) read(ctx context.Context, c system.Config) (k Kept, now dat
 	if now, err = openDatabase(ctx, c, packages); err != nil || now == nil {
 		return k, nil, err
 	}
-	kept := slices.DeleteFunc(slices.Clone(all), func(k Kept) bool { return !k.belongsTo(patch) || k.Copied.IsZero() })
+	kept := lists.Without(all, func(k Kept) bool { return !k.belongsTo(patch) || k.Copied.IsZero() })
 	if len(kept) > 0 {
 		newest, oldest := kept[0], kept[len(kept)-1]
 		k = Kept{Run: newest.Run, Copied: newest.Copied, Dir: newest.Dir,

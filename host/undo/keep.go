@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/host/pkgmgr"
 	"github.com/theseusd/theseus/host/system"
 	"github.com/theseusd/theseus/host/tree"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -278,7 +279,7 @@ func (w keeper) secure(ctx context.Context, one *keptPackage) (modes map[string]
 
 // copyConfig copies those of files that have changed after since into the way back in dir.
 func copyConfig(ctx context.Context, dir string, files []string, since time.Time) error {
-	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !disk.ChangedAfter(file, since) })
+	files = lists.Without(files, func(file string) bool { return !disk.ChangedAfter(file, since) })
 	if len(files) == 0 {
 		return nil
 	}

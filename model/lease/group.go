@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -27,7 +28,7 @@ func (g Group) Has(service string) bool {
 
 // Among returns those of a host's instances that count in the group.
 func (g Group) Among(host string, instances []model.Instance) []model.Instance {
-	return slices.DeleteFunc(slices.Clone(instances), func(in model.Instance) bool { return !slices.Contains(g.Services[host], in.Service) })
+	return lists.Without(instances, func(in model.Instance) bool { return !slices.Contains(g.Services[host], in.Service) })
 }
 
 // Owns reports whether a host's instance is in the cluster by its present answer.

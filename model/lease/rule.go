@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/target"
@@ -129,7 +130,7 @@ func (r Rule) count(g Group, absent map[string]absence) *tally {
 // unhealthy returns the unhealthy services of a host that count in a group.
 func (r Rule) unhealthy(id string, g Group) []string {
 	healthy := func(service string) bool { return !slices.Contains(r.seen.Unhealthy[id], service) }
-	return slices.DeleteFunc(slices.Clone(g.Services[id]), healthy)
+	return lists.Without(g.Services[id], healthy)
 }
 
 // costsNothing reports whether a group has already lost a host's instances. In a group of several clusters one instance is

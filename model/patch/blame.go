@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -37,7 +38,7 @@ func Suspects(w model.HostWork) []model.PackageChange {
 
 // withoutAdded drops the new packages from a whole patch: they stay out with the updates that bring them.
 func withoutAdded(changes []model.PackageChange) []model.PackageChange {
-	updates := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return one.From == "" })
+	updates := lists.Without(changes, func(one model.PackageChange) bool { return one.From == "" })
 	if len(updates) == 0 {
 		return changes
 	}
@@ -100,7 +101,7 @@ func Installed(row model.Progress) []model.PackageChange {
 	if Untouched(row) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(w.Packages), func(one model.PackageChange) bool {
+	return lists.Without(w.Packages, func(one model.PackageChange) bool {
 		return w.Undo != nil && slices.Contains(w.Undo.Reverted, one.Name)
 	})
 }
@@ -139,7 +140,7 @@ func Blamed(up *model.Upgrade, row model.Progress, host string) []model.Withheld
 // failedVersions returns the updates whose installation has failed on a host, one for each source.
 func failedVersions(up *model.Upgrade, row model.Progress) []model.PackageVersion {
 	blame := cmp.Or(row.Host.Blame, &model.Blame{})
-	failed := slices.DeleteFunc(slices.Clone(blame.Packages), func(one model.PackageChange) bool {
+	failed := lists.Without(blame.Packages, func(one model.PackageChange) bool {
 		return !slices.Contains(blame.Failed, one.Name)
 	})
 	return WithheldFor(failed, Sources(up))
@@ -187,7 +188,7 @@ func withoutCleared(row model.Progress) model.Progress {
 	w := *row.Host
 	if UndoResult(&w) == model.Undone && w.Undo.FailedKernel == "" {
 		stayed := func(one model.PackageChange) bool { return !slices.Contains(w.Undo.Reverted, one.Name) }
-		w.Blame = &model.Blame{Packages: slices.DeleteFunc(slices.Clone(w.Packages), stayed)}
+		w.Blame = &model.Blame{Packages: lists.Without(w.Packages, stayed)}
 	}
 	row.Host = &w
 	return row

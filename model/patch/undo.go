@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/spec"
@@ -37,7 +38,7 @@ func TakenBack(row model.Progress) bool {
 
 // Undoable returns the packages whose old versions a host keeps.
 func Undoable(w model.HostWork) []model.PackageChange {
-	return slices.DeleteFunc(slices.Clone(w.Packages), func(one model.PackageChange) bool {
+	return lists.Without(w.Packages, func(one model.PackageChange) bool {
 		return w.Undo == nil || slices.ContainsFunc(w.Undo.Stays, func(s model.Staying) bool { return slices.Contains(s.Packages, one.Name) })
 	})
 }

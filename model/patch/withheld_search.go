@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -19,7 +20,7 @@ const keptBackLimit = 3
 // An update that needs another suspect is kept back. It gets its next try after the others, and its last with all that are left.
 func NextTry(suspects []model.Withheld, kept MissedTries) []model.PackageVersion {
 	tries := func(w model.Withheld) int { return kept[w.String()] }
-	open := slices.DeleteFunc(slices.Clone(suspects), func(w model.Withheld) bool { return tries(w) >= keptBackLimit })
+	open := lists.Without(suspects, func(w model.Withheld) bool { return tries(w) >= keptBackLimit })
 	if len(open) == 0 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/spec"
@@ -101,7 +102,7 @@ func result(run model.HostRun, o model.Options, w model.HostWork) string {
 		parts = append(parts, "withheld: "+natural.List(w.Withheld, 5))
 	}
 	isWithheld := func(u model.JudgedUpdate) bool { return u.State == model.UpdateWithheld }
-	if others := slices.DeleteFunc(slices.Clone(w.NotAdmitted), isWithheld); len(others) > 0 {
+	if others := lists.Without(w.NotAdmitted, isWithheld); len(others) > 0 {
 		parts = append(parts, "not installed: "+NotAdmitted(others))
 	}
 	if w.NeedsReboot != "" {

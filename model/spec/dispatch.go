@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 )
@@ -97,7 +98,7 @@ func LeftBehind(row model.Progress) bool { return row.Host != nil && row.Host.Le
 
 // FirstHosts returns the rows of the first hosts that take part.
 func FirstHosts(up *model.Upgrade) []model.Progress {
-	return slices.DeleteFunc(slices.Clone(up.Members), func(row model.Progress) bool {
+	return lists.Without(up.Members, func(row model.Progress) bool {
 		return !slices.Contains(up.Options.First, row.ID) || LeftBehind(row)
 	})
 }

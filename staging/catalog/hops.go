@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/model/release"
@@ -50,7 +51,7 @@ func (p Position) Hop(it Item) Hop {
 
 // adopted returns the services of an item that some host has adopted.
 func (p Position) adopted(it Item) []Service {
-	return slices.DeleteFunc(slices.Clone(it.Services), func(s Service) bool { return len(p.Services[s.Name]) == 0 })
+	return lists.Without(it.Services, func(s Service) bool { return len(p.Services[s.Name]) == 0 })
 }
 
 // After returns the position after an upgrade to an item.
@@ -136,7 +137,7 @@ func PlanHops(p Position, target Item, items []Item) (path []Hop, warnings []str
 	case p.Ahead(target):
 		return nil, nil, model.Problemf(model.Refused, "%s %s is older than a running version, and a downgrade is not supported: name a later version; `theseus status` shows the running ones", target.Name, target.Version)
 	}
-	steps := slices.DeleteFunc(slices.Clone(items), func(it Item) bool {
+	steps := lists.Without(items, func(it Item) bool {
 		return it.Name != target.Name || it.Channel != Stable || !manifest.Lower(it.Version, target.Version)
 	})
 	steps = append([]Item{target}, steps...)

@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 )
@@ -53,7 +54,7 @@ func dropRecovered(e entry, m model.Member) error {
 	if err != nil {
 		return err
 	}
-	rest := slices.DeleteFunc(slices.Clone(all), func(one model.LeftDown) bool {
+	rest := lists.Without(all, func(one model.LeftDown) bool {
 		if one.Member != m.ID {
 			return false
 		}

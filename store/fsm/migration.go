@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -117,7 +118,7 @@ func migrateJob(e entry, c JobMigrate) error {
 func MigrationJob(action string, index uint64) string { return fmt.Sprintf("%s-%d", action, index) }
 
 func minus(names []string, name string) []string {
-	rest := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == name })
+	rest := lists.Without(names, func(n string) bool { return n == name })
 	if len(rest) == 0 {
 		return nil // return nil, because an empty list becomes nil in a JSON round trip
 	}

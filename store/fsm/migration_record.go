@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/release"
@@ -80,7 +81,7 @@ func recordRequired(e entry, u *model.Upgrade) error {
 	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
 		// The upgrade may have run migrations before the cluster began to keep the record.
 		left := u.Archive
-		left.Migrations = slices.DeleteFunc(slices.Clone(left.Migrations), func(m model.Migration) bool {
+		left.Migrations = lists.Without(left.Migrations, func(m model.Migration) bool {
 			return slices.Contains(u.Migrated, m.Name)
 		})
 		return release.RequireMigrations(r, left)

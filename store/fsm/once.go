@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
@@ -75,7 +76,7 @@ func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) b
 	}
 	return slices.ContainsFunc(estate.Runs, func(u *model.Upgrade) bool {
 		part := *u
-		part.Members = slices.DeleteFunc(slices.Clone(u.Members), func(row model.Progress) bool { return elsewhere(row.ID) })
+		part.Members = lists.Without(u.Members, func(row model.Progress) bool { return elsewhere(row.ID) })
 		// A run that waits for days must not keep a service prepared that another owner has prepared.
 		keeps := u.Turn != nil || !spec.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
 		migrates := len(part.Members) > 0 && KeepsPrepared(u, prep.Service)
@@ -147,7 +148,7 @@ func giveUpUnprepare(e entry, member string) error {
 	if err != nil {
 		return err
 	}
-	rest := slices.DeleteFunc(slices.Clone(all), func(p model.Preparation) bool { return p.Stuck() && p.Member == member })
+	rest := lists.Without(all, func(p model.Preparation) bool { return p.Stuck() && p.Member == member })
 	if len(rest) == len(all) {
 		return ErrConflict
 	}

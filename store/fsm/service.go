@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
@@ -156,7 +157,7 @@ func noteServiceBackup(e entry, c ServiceBackup) error {
 		if u.Phase != model.PhaseChecking || u.Runs != c.Backup.Run || u.Archive.Build(c.Backup.Service) == nil {
 			return ErrConflict
 		}
-		others := slices.DeleteFunc(slices.Clone(u.ServiceBackups), func(b model.ServiceBackup) bool { return b.Service == c.Backup.Service })
+		others := lists.Without(u.ServiceBackups, func(b model.ServiceBackup) bool { return b.Service == c.Backup.Service })
 		u.ServiceBackups = append(others, c.Backup)
 		return nil
 	})

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/text/strictjson"
-	"github.com/theseusd/theseus/store/fsm"
-
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // Raft compacts its log after each snapshot, but an upgrade's trial runs replay all commands since staging.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
@@ -41,7 +42,7 @@ func (o *Outage) handOverFronted(ctx context.Context, s host.Service) error {
 	stays := func(service string) bool {
 		return o.Members[o.Self.ID].Instance(service) == nil || o.cutOffElsewhere(service)
 	}
-	return o.handOverAll(ctx, Scope{Services: slices.DeleteFunc(slices.Clone(s.Fronts), stays)})
+	return o.handOverAll(ctx, Scope{Services: lists.Without(s.Fronts, stays)})
 }
 
 func (o *Outage) handOverAll(ctx context.Context, out Scope) error {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/upgrader/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -16,7 +17,7 @@ const maxContacts = 8
 // HasContact reports whether another member in p answers, or there is none. It needs no quorum.
 func (mon *Monitor) HasContact(ctx context.Context, p ledger.Picture) bool {
 	others := p.Without(mon.Self.ID).Members
-	voters := slices.DeleteFunc(slices.Clone(mon.Cluster.Voters()), func(id string) bool { return others[id].ID == "" })
+	voters := lists.Without(mon.Cluster.Voters(), func(id string) bool { return others[id].ID == "" })
 	ids := local.AppendMissing(voters, slices.Sorted(maps.Keys(others))[:min(len(others), maxContacts)]...)
 	answers := make(chan bool, len(ids))
 	for _, id := range ids {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host/recipe"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/store/fsm"
@@ -109,7 +110,7 @@ func (mon *Monitor) PeerAddresses(members map[string]model.Member) ([]string, er
 		mon.addresses = own
 		mon.addressesRead = time.Now()
 	}
-	return orNil(slices.DeleteFunc(slices.Clone(mon.addresses), func(address string) bool { return !listed[address] })), nil
+	return orNil(lists.Without(mon.addresses, func(address string) bool { return !listed[address] })), nil
 }
 
 // ownAddresses returns the addresses of this host's interfaces, and the advertised one, which may be behind NAT.

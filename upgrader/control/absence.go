@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -116,7 +117,7 @@ func turnHolder(p ledger.Picture) string {
 // missing.
 func (j *StopJudge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
 	voters := j.Cluster.Voters()
-	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == m.ID || id == away })
+	others := lists.Without(voters, func(id string) bool { return id == m.ID || id == away })
 	var lacking rollout.Lacking
 	lacking.Down, lacking.Unready = peer.Unhealthy(ctx, j.Cluster, p.Members, others, len(others))
 	healthy := slices.DeleteFunc(others, func(id string) bool {

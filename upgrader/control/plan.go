@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/release"
@@ -43,7 +44,7 @@ func PlanTo(p ledger.Picture, past []model.Upgrade, version string, known []stri
 		}
 		version = p.Upgrade.Archive.Version
 	}
-	p, past = p.Daemon(), slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return !kind.Of(&u).MovesCluster })
+	p, past = p.Daemon(), lists.Without(past, func(u model.Upgrade) bool { return !kind.Of(&u).MovesCluster })
 	if !release.Readable(version) {
 		return model.Plan{}, model.Problemf(model.Malformed, "to: %q is not a semantic version such as 1.2.3", version)
 	}

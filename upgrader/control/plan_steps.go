@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -43,7 +44,7 @@ func checking(past []model.Upgrade, hop model.Hop, expands []string) model.PlanS
 		one.What += "; data is prepared: " + strings.Join(expands, ", ")
 		return one
 	}
-	alike := slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool {
+	alike := lists.Without(past, func(u model.Upgrade) bool {
 		return (u.Backup != "") != hop.Backup || slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Expand })
 	})
 	one.Takes = formatEstimate(report.PhaseTime(alike, model.PhaseChecking))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/target"
@@ -34,7 +35,7 @@ func RequestAgain(up *model.Upgrade, body []byte) (StartRequest, error) {
 		}
 	}
 	// The alerts that fire now are accepted only if the request says so again.
-	ignored := slices.DeleteFunc(slices.Clone(up.Options.Ignore), func(name string) bool { return name == model.IgnoreAlerts })
+	ignored := lists.Without(up.Options.Ignore, func(name string) bool { return name == model.IgnoreAlerts })
 	ignored = slices.Concat(ignored, o.Options.Ignore)
 	slices.Sort(ignored)
 	o.Options = up.Options

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -157,7 +158,7 @@ func NoWayBack(p ledger.Picture) []model.Finding {
 // of the previous run or the staging apply.
 func excluded(p ledger.Picture, names []string) (ids []string, found []model.Finding) {
 	if names == nil {
-		ids = slices.DeleteFunc(slices.Clone(p.Upgrade.Options.Exclude), func(id string) bool { return p.Members[id].ID == "" })
+		ids = lists.Without(p.Upgrade.Options.Exclude, func(id string) bool { return p.Members[id].ID == "" })
 	}
 	for _, text := range names {
 		m, known := p.Named(text)

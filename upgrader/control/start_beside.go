@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
@@ -29,7 +30,7 @@ func Admit(p ledger.Picture, o StartRequest) (_ ledger.Picture, beside []string,
 	if err := RefuseUnlessIdle(ledger.Picture{Release: p.Release}); err != nil {
 		return p, nil, err
 	}
-	p.Others = slices.DeleteFunc(slices.Clone(p.Others), func(old *model.Upgrade) bool { return fsm.Replaces(&up, old) })
+	p.Others = lists.Without(p.Others, func(old *model.Upgrade) bool { return fsm.Replaces(&up, old) })
 	for _, old := range p.Others {
 		if err := refuseBeside(p, &up, old); err != nil {
 			return p, nil, err

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/label"
@@ -36,7 +37,7 @@ func selectHosts(p ledger.Picture, o model.Options) (model.Options, []model.Find
 		return o, found
 	}
 	rows := RowsFor(p, o)
-	o.First = slices.DeleteFunc(slices.Clone(o.First), func(id string) bool { return !hasRow(rows, id) })
+	o.First = lists.Without(o.First, func(id string) bool { return !hasRow(rows, id) })
 	if name, why := uselessHostOption(p, o, rows); why != "" {
 		return o, []model.Finding{preflight.Hard(preflight.Options, "run option "+name+": "+why, "")}
 	}

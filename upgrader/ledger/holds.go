@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/model/spec"
@@ -48,7 +49,7 @@ func (p Picture) DueHolds(up *model.Upgrade, now time.Time) (due []lease.RunHold
 	for _, h := range p.HoldsOf(up, now) {
 		baked := up.Bake != nil && (up.Bake.Over || up.Bake.Passed >= spec.BakeTime(up.Options))
 		if len(up.Options.First) > 0 && !baked {
-			h.Hosts = slices.DeleteFunc(slices.Clone(h.Hosts), func(id string) bool { return !slices.Contains(up.Options.First, id) })
+			h.Hosts = lists.Without(h.Hosts, func(id string) bool { return !slices.Contains(up.Options.First, id) })
 		}
 		if len(h.Hosts) > 0 {
 			due = append(due, h)

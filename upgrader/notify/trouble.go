@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
@@ -85,7 +85,7 @@ func (w *TroubleWatcher) pass(ctx context.Context, now time.Time) error {
 		return err
 	}
 	// Package notify sends the one message about an approval.
-	patching.Calls = slices.DeleteFunc(slices.Clone(patching.Calls), model.OperatorCall.ForApproval)
+	patching.Calls = lists.Without(patching.Calls, model.OperatorCall.ForApproval)
 	addCalls(seen, troubles.Open, patching.Calls)
 	open, notices := w.tracker.step(p.Cluster.ID, troubles.Open, seen, elapsed, now)
 	if reflect.DeepEqual(open, troubles.Open) {

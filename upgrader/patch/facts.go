@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/store/fsm"
@@ -131,5 +132,5 @@ func plannedUpdates(p ledger.Picture, id string) (n int) {
 
 // those returns the elements for which keep holds.
 func those[T any](all []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(one T) bool { return !keep(one) })
+	return lists.Without(all, func(one T) bool { return !keep(one) })
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/label"
 	"github.com/theseusd/theseus/model/patch"
@@ -60,7 +61,7 @@ func amendment(p ledger.Picture, up *model.Upgrade, schedule model.PatchSchedule
 	if up.Turn != nil && up.Archive.Hosts.Reboot == model.RebootNever { // these turns were granted without regard to the voters
 		c.Reboot = model.RebootNever
 	}
-	c.Options.First = slices.DeleteFunc(slices.Clone(up.Options.First), func(id string) bool {
+	c.Options.First = lists.Without(up.Options.First, func(id string) bool {
 		_, isMember := p.Members[id]
 		return isMember && !slices.Contains(first, id)
 	})

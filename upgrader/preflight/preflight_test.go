@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/os/child"
 	"github.com/theseusd/theseus/internal/testrig/needs"

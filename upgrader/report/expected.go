@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
@@ -124,7 +125,7 @@ func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
 	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !rollout.InWindow(up.Options, now) || waitsAtPoint(up) {
 		return ""
 	}
-	known := append([]model.Upgrade{*up}, slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID })...)
+	known := append([]model.Upgrade{*up}, lists.Without(past, func(u model.Upgrade) bool { return u.ID == up.ID })...)
 	var first, later time.Duration
 	for i, row := range rows {
 		times := lastTurns(known, row.Service)

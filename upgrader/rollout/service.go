@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/legacy"
@@ -61,7 +62,7 @@ func BackupHost(u *model.Upgrade, members map[string]model.Member) (name, member
 		return "", ""
 	}
 	for _, b := range u.Archive.Services {
-		rows := slices.DeleteFunc(slices.Clone(u.Members), func(p model.Progress) bool { return p.Service != b.Name || !Included(p) })
+		rows := lists.Without(u.Members, func(p model.Progress) bool { return p.Service != b.Name || !Included(p) })
 		made := func(made model.ServiceBackup) bool {
 			return made.Service == b.Name && (made.Run == u.Runs || slices.ContainsFunc(rows, Finished))
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/service"
@@ -137,7 +138,7 @@ const namesListed = 10
 // describeUnavailable describes the hosts that are unavailable without a turn.
 func (v Situation) describeUnavailable() string {
 	all := v.unavailable()
-	ids := slices.DeleteFunc(slices.Clone(all), func(id string) bool { return v.U.TurnOf(id) != nil })
+	ids := lists.Without(all, func(id string) bool { return v.U.TurnOf(id) != nil })
 	var why []string
 	if len(all) >= v.limit() { // mention the limit only if it is the cause; below it, the cause is that all remaining hosts are unavailable
 		why = append(why, fmt.Sprintf("%d of %d hosts are unavailable, and max-unavailable is %d", len(all), len(v.U.Members), v.limit()))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -63,7 +64,7 @@ func (h *Turn) checkQuorum(ctx context.Context, p ledger.Picture) error {
 	if len(voters) <= 2 || slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(voters, h.Self.ID) {
 		return nil
 	}
-	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == h.Self.ID })
+	others := lists.Without(voters, func(id string) bool { return id == h.Self.ID })
 	down, unready := peer.Unhealthy(ctx, h.Cluster, p.Members, others, len(voters)/2+1)
 	if short := (rollout.Lacking{Down: down, Unready: unready}).Short(len(voters), h.Self.Name); short != "" {
 		return errors.New(h.Self.Name + " waits before it restarts: " + short)

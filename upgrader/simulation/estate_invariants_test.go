@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -80,7 +81,7 @@ func (w *world) checkNewLease(m *member, all map[string][]owner) {
 
 func (w *world) checkEstateRun(old, up *model.Upgrade) {
 	count := func(steps ...model.Step) int {
-		return len(slices.DeleteFunc(slices.Clone(up.Members), func(p model.Progress) bool { return !slices.Contains(steps, p.Step) }))
+		return len(lists.Without(up.Members, func(p model.Progress) bool { return !slices.Contains(steps, p.Step) }))
 	}
 	parallel, _ := strconv.Atoi(cmp.Or(up.Options.More["parallel"], "1"))
 	for _, t := range up.Turns() {

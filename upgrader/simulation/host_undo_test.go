@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -70,7 +71,7 @@ func (w *world) wayBackOf(m *member, p simulationPatch) *host.WayBack {
 
 func (m *machine) keep(p simulationPatch) {
 	if !p.undo {
-		m.back = wayBack{p.run, slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return name == kernel }), time.Now()}
+		m.back = wayBack{p.run, lists.Without(p.packages, func(name string) bool { return name == kernel }), time.Now()}
 	}
 }
 

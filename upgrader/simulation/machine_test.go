@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -73,7 +74,7 @@ func (m *machine) patchOf(run string) simulationPatch {
 	if p.undo {
 		return p
 	}
-	p.packages = slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return !p.done && !slices.Contains(m.pending, name) })
+	p.packages = lists.Without(p.packages, func(name string) bool { return !p.done && !slices.Contains(m.pending, name) })
 	return p
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 )
@@ -118,7 +119,7 @@ func (w *world) stepCluster(all []*instance) {
 // failOver moves a cluster's leadership to one of its healthy followers, selected by pick.
 func (w *world) failOver(all []*instance, pick int) {
 	service := all[0].service
-	fit := slices.DeleteFunc(slices.Clone(all), func(in *instance) bool { return in.leads || !in.healthy() })
+	fit := lists.Without(all, func(in *instance) bool { return in.leads || !in.healthy() })
 	if len(fit) == 0 || !w.has(service, manifest.Leader) {
 		return
 	}

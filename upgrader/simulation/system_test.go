@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/host/boot"
 	"github.com/theseusd/theseus/host/condition"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/model/patch"
@@ -221,7 +222,7 @@ func (s fakeSystem) Withhold(_ context.Context, run string, list []model.Package
 	defer s.w.lock()()
 	names := patch.WithheldAmong(planned, list, nil)
 	if p := &s.m.patch; s.w.budget > 0 && s.w.holds(s.m) && p.run == run {
-		p.packages = slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return slices.Contains(names, name) })
+		p.packages = lists.Without(p.packages, func(name string) bool { return slices.Contains(names, name) })
 		return nil
 	}
 	if len(names) > 0 {

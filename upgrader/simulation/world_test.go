@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -95,7 +96,7 @@ func (w *world) votes(m *member) bool { return m.index < w.voters }
 
 // votersUp returns the running voters, except the given member.
 func (w *world) votersUp(but *member) []*member {
-	return slices.DeleteFunc(slices.Clone(w.members[:w.voters]), func(m *member) bool { return m.process == nil || m.cutOff || m == but })
+	return lists.Without(w.members[:w.voters], func(m *member) bool { return m.process == nil || m.cutOff || m == but })
 }
 
 func (w *world) majority(n int) bool { return n > w.voters/2 }

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/condition"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
@@ -34,7 +35,7 @@ func (s versionedSystem) without(changes []model.PackageChange, names []string) 
 		}
 	}
 	out[dependent] = out[dependent] || out[dependency]
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return out[sourceOf(one.Name)] })
+	return lists.Without(changes, func(one model.PackageChange) bool { return out[sourceOf(one.Name)] })
 }
 
 // free returns the updates that are neither withheld nor on hold.
@@ -44,7 +45,7 @@ func (s versionedSystem) free() []model.PackageChange {
 }
 
 func only(changes []model.PackageChange, names []string) []model.PackageChange {
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+	return lists.Without(changes, func(one model.PackageChange) bool {
 		return len(names) > 0 && !slices.Contains(names, one.Name)
 	})
 }
@@ -301,7 +302,7 @@ func (s versionedSystem) unblocked(l *frozenList) []model.PackageChange {
 	if l.undo {
 		return slices.Clone(l.changes)
 	}
-	return s.without(slices.DeleteFunc(slices.Clone(l.changes), s.overtaken), l.withheld)
+	return s.without(lists.Without(l.changes, s.overtaken), l.withheld)
 }
 
 func (s versionedSystem) addBlocked(n *host.Needs, l *frozenList) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -22,7 +23,7 @@ func VersionRules(a model.Archive) release.Options {
 func Migrations(a model.Archive, from string) []model.Migration {
 	switch release.Decide(from, a.Version, release.Options{}).Rule {
 	case release.Unreadable, release.Downgrade, release.Equal, release.Patch:
-		return slices.DeleteFunc(slices.Clone(a.Migrations), func(m model.Migration) bool { return m.Phase != model.Task })
+		return lists.Without(a.Migrations, func(m model.Migration) bool { return m.Phase != model.Task })
 	}
 	return a.Migrations
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/label"
@@ -242,5 +243,5 @@ func statusNotes(w io.Writer, h model.Host) (notes []string) {
 
 // needProtection returns the unprotected listeners that serve more than their own host.
 func needProtection(s model.HostStatus) []string {
-	return slices.DeleteFunc(slices.Clone(s.Unprotected), func(name string) bool { return slices.Contains(s.HostBound, name) })
+	return lists.Without(s.Unprotected, func(name string) bool { return slices.Contains(s.HostBound, name) })
 }

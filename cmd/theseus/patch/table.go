@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
@@ -33,7 +34,7 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said
 		}
 		return unsaid(said, h.reason)
 	})
-	pendingNotes(w, slices.DeleteFunc(slices.Clone(rows), func(row hostRow) bool { return row.work == nil }))
+	pendingNotes(w, lists.Without(rows, func(row hostRow) bool { return row.work == nil }))
 	undoNotes(w, changedHosts(rows), said)
 }
 
@@ -65,13 +66,13 @@ func (h hostRow) planned() bool { return h.work != nil && !h.changed() && !h.wor
 
 // changedHosts returns the hosts that have had their turns.
 func changedHosts(rows []hostRow) []hostRow {
-	return slices.DeleteFunc(slices.Clone(rows), func(row hostRow) bool { return !row.changed() })
+	return lists.Without(rows, func(row hostRow) bool { return !row.changed() })
 }
 
 // hostChanges writes the package changes of the hosts that have had their turns, and with -o wide those that are planned.
 func hostChanges(w io.Writer, order model.HostRun, rows []hostRow) {
 	packageChanges(w, order, changedHosts(rows))
-	planned := slices.DeleteFunc(slices.Clone(rows), func(row hostRow) bool { return !row.planned() })
+	planned := lists.Without(rows, func(row hostRow) bool { return !row.planned() })
 	if order.Patch && len(planned) > 0 && table.Wide(w) {
 		table.Row(w, "planned:")
 		packageChanges(w, order, planned)
@@ -91,7 +92,7 @@ func hostNotes(w io.Writer, label string, hosts []hostRow, notesOf func(hostRow)
 	var notes []string
 	names := map[string][]string{} // by note
 	for _, h := range hosts {
-		for _, note := range slices.DeleteFunc(slices.Clone(notesOf(h)), table.Empty) {
+		for _, note := range lists.Without(notesOf(h), table.Empty) {
 			if names[note] == nil {
 				notes = append(notes, note)
 			}

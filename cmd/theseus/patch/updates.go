@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
@@ -72,7 +73,7 @@ func groupUpdates(updates []model.PendingUpdate, apart bool) (groups []updateGro
 		}
 		g := &groups[i]
 		g.Hosts = slices.Compact(natural.Sorted(slices.Concat(g.Hosts, u.Hosts)))
-		g.Installed = slices.DeleteFunc(slices.Clone(g.Installed), func(name string) bool { return !slices.Contains(u.Installed, name) })
+		g.Installed = lists.Without(g.Installed, func(name string) bool { return !slices.Contains(u.Installed, name) })
 		g.Arrives = min(g.Arrives, u.Arrives)
 		g.pairs += len(u.Hosts)
 		if u.Security {

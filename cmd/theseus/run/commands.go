@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/model/kind"
@@ -102,7 +103,7 @@ func Pick(c *cobra.Command, all []model.Run, args []string, orLast bool) (model.
 		fits = func(r model.Run) bool { return strings.HasPrefix(r.ID, args[0]) || target.Is(args[0], historyID(r)) }
 		ambiguity = "begin with " + args[0]
 	}
-	found := slices.DeleteFunc(slices.Clone(all), func(r model.Run) bool { return !fits(r) })
+	found := lists.Without(all, func(r model.Run) bool { return !fits(r) })
 	switch {
 	case len(found) == 1:
 		return found[0], nil

@@ -21,6 +21,7 @@ import (
 	"github.com/theseusd/theseus/host/recipe/rabbitmq"
 	"github.com/theseusd/theseus/host/recipe/redis"
 	"github.com/theseusd/theseus/host/recipe/zookeeper"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model/manifest"
 )
 
@@ -127,7 +128,7 @@ func driverOf(m manifest.Service) (d driver.Driver) {
 // unitsOf returns the units that run a service of a recipe.
 func unitsOf(m manifest.Service, units []recipe.Launch) []recipe.Launch {
 	d := driverOf(m)
-	return slices.DeleteFunc(slices.Clone(units), func(l recipe.Launch) bool {
+	return lists.Without(units, func(l recipe.Launch) bool {
 		return (l.Unit != m.Unit || d.Shares) && (d.Starts == nil || len(l.Next.Args) == 0 || !d.Starts(l)) || d.Managed != nil && d.Managed(l, units)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -84,7 +85,7 @@ func findingsTable(w io.Writer, found []model.Finding) {
 	for _, f := range found {
 		table.Row(w, f.Name, string(f.Severity), f.Member, f.Measured, f.Limit, f.What)
 	}
-	if found = slices.DeleteFunc(slices.Clone(found), func(f model.Finding) bool { return f.Remedy == "" }); len(found) == 0 {
+	if found = lists.Without(found, func(f model.Finding) bool { return f.Remedy == "" }); len(found) == 0 {
 		return
 	}
 	table.Row(w, "")

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/run"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/confirm"
 )
@@ -76,7 +77,7 @@ func confirmRollback(a *cli.App, c *cobra.Command, u client.Upgrade, ignore []st
 	if dataStays {
 		a.Tell(nil, "warning: %s", u.RollbackWarning)
 	}
-	open := slices.DeleteFunc(slices.Clone(u.UndoRisks), func(risk string) bool { return slices.Contains(ignore, risk) })
+	open := lists.Without(u.UndoRisks, func(risk string) bool { return slices.Contains(ignore, risk) })
 	risky := dataStays || len(open) > 0
 	if !risky || !a.InTerminal {
 		return ignore, nil

@@ -21,8 +21,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"syscall"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // workDir holds the rewritten sources, the test binaries and the last results.
@@ -74,7 +75,7 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	pending := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return o.survivors && results[m.key()].killed() })
+	pending := lists.Without(mutants, func(m *mutant) bool { return o.survivors && results[m.key()].killed() })
 	for _, m := range pending {
 		results[m.key()] = result{Test: results[m.key()].Test}
 	}

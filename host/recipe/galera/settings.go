@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/host/recipe"
 	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // options are the server's options by name, written with dashes.
@@ -106,7 +107,7 @@ func builtInSocket(root string) string {
 func nextPeers(ctx context.Context, in *driver.Instance) ([]string, error) {
 	p := in.Next
 	if !isServer(p) { // a script, which passes on what it gave the running server
-		p.Args = slices.DeleteFunc(slices.Clone(in.Running.Args), func(arg string) bool { return parseOptions([]string{arg}).enabled("wsrep-new-cluster") })
+		p.Args = lists.Without(in.Running.Args, func(arg string) bool { return parseOptions([]string{arg}).enabled("wsrep-new-cluster") })
 		p.Args = append(p.Args, strings.Fields(p.Getenv("MYSQLD_OPTS")+" "+p.Getenv("_WSREP_NEW_CLUSTER"))...)
 	}
 	o, err := readOptions(ctx, in, p)

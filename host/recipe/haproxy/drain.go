@@ -6,23 +6,23 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // held returns the virtual addresses that this host has now.
 func (k keepalived) held(ctx context.Context, in *driver.Instance) []string {
-	return slices.DeleteFunc(slices.Clone(k.addresses), func(address string) bool { return !in.IsLocal(ctx, address) })
+	return lists.Without(k.addresses, func(address string) bool { return !in.IsLocal(ctx, address) })
 }
 
 // forClients leaves out the link-local address with which VRRP's lists for IPv6 begin. It cannot be dialed without its device.
 func (k keepalived) forClients() []string {
-	routed := slices.DeleteFunc(slices.Clone(k.addresses), func(address string) bool { return strings.HasPrefix(address, "fe80:") })
+	routed := lists.Without(k.addresses, func(address string) bool { return strings.HasPrefix(address, "fe80:") })
 	if len(routed) == 0 {
 		return k.addresses
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
@@ -90,7 +91,7 @@ func (s server) finishRequests(ctx context.Context, master int) error {
 	}
 	err = driver.Await(ctx, limit, 100*time.Millisecond, func(context.Context) error {
 		now, err := children(master)
-		left := slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return !slices.Contains(old, pid) })
+		left := lists.Without(now, func(pid int) bool { return !slices.Contains(old, pid) })
 		switch {
 		case err != nil || len(left) == 0:
 			return err

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // status is the answer to cluster_status.
@@ -38,7 +40,7 @@ func (s status) spares(drained bool, envFile string) error {
 		}
 	}
 	all := slices.Concat(s.Disk, s.RAM)
-	away := slices.DeleteFunc(slices.Clone(all), func(node string) bool {
+	away := lists.Without(all, func(node string) bool {
 		return slices.Contains(s.Running, node) && s.Maintenance[node] != "under maintenance"
 	})
 	left := len(all) - len(away)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
@@ -96,7 +97,7 @@ func (c *config) path(name string) string {
 
 // all returns the directives with a name.
 func (c *config) all(name string) []directive {
-	return slices.DeleteFunc(slices.Clone(c.directives), func(d directive) bool { return d.name != name })
+	return lists.Without(c.directives, func(d directive) bool { return d.name != name })
 }
 
 // get returns the arguments of the last directive with a name, separated by spaces.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // demotion is added to the replica-priority of a replica that Sentinel should pass over. The replica can still be
@@ -18,7 +19,7 @@ const demotion = 1_000_000_000
 // passedOver returns the replicas that have the same priority as the preferred one, so that Sentinel might choose them.
 func passedOver(replicas []fields, preference func(fields) int) []fields {
 	priority := func(r fields) int { return int(r.number("slave-priority") % demotion) }
-	candidates := slices.DeleteFunc(slices.Clone(replicas), func(r fields) bool { return !r.promotable() })
+	candidates := lists.Without(replicas, func(r fields) bool { return !r.promotable() })
 	if len(candidates) < 2 {
 		return nil
 	}
@@ -34,7 +35,7 @@ func passedOver(replicas []fields, preference func(fields) int) []fields {
 // prefer makes Sentinel choose a host that has had its turn, unless the operator's priorities say otherwise, and no
 // barred replica. failover.ready checks the second. restore undoes the changes.
 func (s *server) prefer(ctx context.Context, g group, replicas []fields, b barred) (restore func(rewritten bool) error) {
-	allowed := slices.DeleteFunc(slices.Clone(replicas), b.has)
+	allowed := lists.Without(replicas, b.has)
 	unwanted := passedOver(allowed, func(r fields) int { return s.in.Preference(ctx, r["ip"]) })
 	for _, r := range replicas {
 		if b.has(r) && r.promotable() {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/host/recipe"
 	"github.com/theseusd/theseus/host/recipe/driver"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
@@ -59,7 +60,7 @@ func (k kind) ownConfig(in *driver.Instance) (*config, error) {
 	var args []string
 	named := driver.Default(k.defaultConf)
 	if k.starts(in.Launch) {
-		args, named = slices.DeleteFunc(slices.Clone(in.Next.Args[1:]), func(arg string) bool { return arg == "--sentinel" }), driver.Found{}
+		args, named = lists.Without(in.Next.Args[1:], func(arg string) bool { return arg == "--sentinel" }), driver.Found{}
 		if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 			named = driver.Found{Value: c.path(args[0]), Origin: in.Unit}
 		}

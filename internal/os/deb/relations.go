@@ -7,6 +7,7 @@ import (
 
 	"pault.ag/go/debian/dependency"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
@@ -89,7 +90,7 @@ func (s set) breaks(p, other Package) bool {
 
 // Replace returns the host's packages, with each package in others replacing the one of the same name.
 func Replace(host, others []Package) []Package {
-	return append(slices.DeleteFunc(slices.Clone(host), func(p Package) bool {
+	return append(lists.Without(host, func(p Package) bool {
 		return slices.ContainsFunc(others, func(o Package) bool {
 			return o.Name == p.Name && (o.Arch == p.Arch || o.MultiArch != "same")
 		})

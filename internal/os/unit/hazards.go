@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
@@ -148,7 +149,7 @@ func unmetConditions(ctx context.Context, p properties) string {
 	if err == nil || !strings.Contains(string(out), "failed.") { // the conditions are met, or systemd is older than 243 and cannot check them
 		return ""
 	}
-	failed := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return !strings.Contains(string(out), line+" failed") })
+	failed := lists.Without(lines, func(line string) bool { return !strings.Contains(string(out), line+" failed") })
 	if len(failed) == 0 {
 		failed = lines
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
+
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 // This file stops the members of a service that the stop of its own unit leaves running.
@@ -47,6 +49,6 @@ func (u Unit) stopMembers(ctx context.Context, m Members, wanted func(properties
 }
 
 func (m Members) withoutOwn() Members {
-	m.Held = slices.DeleteFunc(slices.Clone(m.Held), func(name string) bool { return name == m.Own })
+	m.Held = lists.Without(m.Held, func(name string) bool { return name == m.Own })
 	return m
 }

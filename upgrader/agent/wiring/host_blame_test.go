@@ -3,7 +3,6 @@ package wiring_test
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 )
@@ -141,7 +141,7 @@ func TestUndoRun_LostQuorum(t *testing.T) {
 			broken := func(m *member) bool { return !m.system.installed || m.stopped }
 			for _, m := range w.members {
 				m.alter = func(p *host.Probe) {
-					if broken(m) || len(slices.DeleteFunc(slices.Clone(w.members), broken)) <= hosts/2 {
+					if broken(m) || len(lists.Without(w.members, broken)) <= hosts/2 {
 						p.Reason = "no quorum"
 					}
 				}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
@@ -210,7 +211,7 @@ func (w *world) upgrade() *model.Upgrade { return w.picture.Upgrade }
 
 // without removes commands from the manifest.
 func (w *world) without(commands ...string) {
-	w.build.Commands = slices.DeleteFunc(slices.Clone(w.build.Commands), func(c string) bool { return slices.Contains(commands, c) })
+	w.build.Commands = lists.Without(w.build.Commands, func(c string) bool { return slices.Contains(commands, c) })
 }
 
 // alterOn changes a host's probes while it runs an image.

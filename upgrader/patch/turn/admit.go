@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/upgrader/agent/step"
@@ -169,7 +170,7 @@ func (t *turn) admit(ctx context.Context, up *model.Upgrade) error {
 		return step.FinalIfRefused(err)
 	}
 	w.NotAdmitted = slices.Concat(w.NotAdmitted, shown)
-	w.Packages = slices.DeleteFunc(slices.Clone(w.Packages), func(one model.PackageChange) bool { return slices.Contains(changes, one) })
+	w.Packages = lists.Without(w.Packages, func(one model.PackageChange) bool { return slices.Contains(changes, one) })
 	return t.record(ctx, w.Stage, "leaves out "+patch.NotAdmitted(shown))
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/host/condition"
 	"github.com/theseusd/theseus/host/disk"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/journal"
@@ -120,7 +121,7 @@ func (w *watches) begin(up *model.Upgrade, turn string, before condition.Conditi
 			next.Turn = old.Turn
 			next.ByTurn = old.ByTurn
 			next.Unready = old.Unready
-			next.Survivors = slices.DeleteFunc(slices.Clone(old.Survivors), func(name string) bool {
+			next.Survivors = lists.Without(old.Survivors, func(name string) bool {
 				return turn != "" && before.Units[name].Well // it has yet to outlive the further turn
 			})
 			next.Before = old.Before

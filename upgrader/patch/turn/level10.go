@@ -2,9 +2,9 @@ package turn
 
 import (
 	"context"
-	"slices"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/store/fsm"
@@ -19,7 +19,7 @@ func (a *Agent) provenAmong(ctx context.Context, schedule string, f host.Frozen)
 		return nil, err
 	}
 	versions, err := a.provenAtLevel10(schedule, s)
-	proven := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool { return versions[one.Name] != one.To })
+	proven := lists.Without(f.Packages, func(one model.PackageChange) bool { return versions[one.Name] != one.To })
 	return patch.WithheldFor(proven, f.Sources), err
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host/condition"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -218,7 +219,7 @@ func (t *turn) checkDoneHosts(ctx context.Context) error {
 // a dispatched one takes only this host's neighbours and the first and the last of the others, as far as they answer.
 func (t *turn) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
 	rule := p.Estate().Rule(lease.Lease{Run: t.Upgrade}, lease.Seen{})
-	done := slices.DeleteFunc(slices.Clone(t.Upgrade.Members), func(row model.Progress) bool {
+	done := lists.Without(t.Upgrade.Members, func(row model.Progress) bool {
 		return row.Step != model.StepDone || rule.Leased(row.ID)
 	})
 	slices.SortStableFunc(done, func(x, y model.Progress) int { return cmp.Compare(x.Settled, y.Settled) })

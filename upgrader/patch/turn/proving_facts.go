@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -91,7 +92,7 @@ func OwnTerms(up *model.Upgrade) ProofTerms {
 		t.RequireApproval = scheduled.RequireApproval
 		t.Bake, _ = timetext.Duration(scheduled.Bake) // as in TermsOfSchedule
 		// Only a run that has offered an update to the first hosts can tell that they differ.
-		t.Ignore = slices.DeleteFunc(slices.Clone(t.Ignore), func(name string) bool { return name == model.IgnoreUnproven })
+		t.Ignore = lists.Without(t.Ignore, func(name string) bool { return name == model.IgnoreUnproven })
 	}
 	return t
 }

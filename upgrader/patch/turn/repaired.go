@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/store/fsm"
@@ -49,7 +50,7 @@ func (a *Agent) fitAgain(ctx context.Context, p ledger.Picture, up *model.Upgrad
 	}
 	found, err := a.ownFindings(ctx, model.HostRun{Patch: up.Archive.Hosts.Patch, Reboot: model.RebootNever})
 	accepted := up.Options
-	accepted.Ignore = slices.DeleteFunc(slices.Clone(accepted.Ignore), func(name string) bool { return name == model.IgnoreUnhealthy })
+	accepted.Ignore = lists.Without(accepted.Ignore, func(name string) bool { return name == model.IgnoreUnhealthy })
 	return len(agent.Refusals(found, accepted)) == 0, err
 }
 

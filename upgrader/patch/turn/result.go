@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/service"
@@ -80,7 +81,7 @@ func fixesOf(w model.HostWork) (fixes []model.Fixes) {
 		has[one.Name] = true
 	}
 	for _, f := range w.Fixes {
-		f.Packages = slices.DeleteFunc(slices.Clone(f.Packages), func(name string) bool { return !has[name] })
+		f.Packages = lists.Without(f.Packages, func(name string) bool { return !has[name] })
 		if len(f.Packages) > 0 {
 			fixes = append(fixes, f)
 		}

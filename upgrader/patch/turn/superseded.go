@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -85,7 +86,7 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 		return nil, nil
 	}
 	settled := func(row model.Progress) bool { return row.Step != model.StepWaiting || row.Host == nil }
-	rows := slices.DeleteFunc(slices.Clone(up.Members), settled)
+	rows := lists.Without(up.Members, settled)
 	plans, errs := make([]hostPlan, len(rows)), make([]error, len(rows))
 	var wg sync.WaitGroup
 	for i, row := range rows {

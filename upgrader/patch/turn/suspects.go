@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/boot"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
@@ -86,7 +87,7 @@ func updatesFirst(changes []model.PackageChange) []model.PackageChange {
 }
 
 func without(names, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
+	return lists.Without(names, func(name string) bool { return slices.Contains(others, name) })
 }
 
 // judge records the evidence of a failed patch once, before an undo changes the host.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent"
@@ -136,7 +137,7 @@ func (t *turn) BeforeDrain(ctx context.Context, out agent.Scope) error {
 			return err
 		}
 	}
-	unchecked := slices.DeleteFunc(slices.Clone(out.Services), func(s string) bool { return slices.Contains(t.Journal.Checked, s) })
+	unchecked := lists.Without(out.Services, func(s string) bool { return slices.Contains(t.Journal.Checked, s) })
 	found, err := t.agent.checkFindings(ctx, unchecked)
 	if err != nil || len(unchecked) == 0 {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/system"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
@@ -229,7 +230,7 @@ func (t *turn) stopForUndo(ctx context.Context) error {
 	healthy := func(service string) bool { return all[service].Healthy }
 	names := t.affected()
 	if t.needs.Pending {
-		names = slices.Concat(names, t.Journal.Restarted, slices.DeleteFunc(slices.Clone(t.needs.Services), healthy))
+		names = slices.Concat(names, t.Journal.Restarted, lists.Without(t.needs.Services, healthy))
 	}
 	names, err = t.shieldUndo(ctx, t.needs.WithDependents(names), healthy)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/host/recipe"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/agent"
@@ -37,7 +38,7 @@ func (t *turn) noteDown(ctx context.Context) error {
 	if step.Retryable(err) {
 		return err
 	}
-	t.Journal.Down = slices.DeleteFunc(slices.Clone(t.needs.Services), func(service string) bool { return all[service].Healthy })
+	t.Journal.Down = lists.Without(t.needs.Services, func(service string) bool { return all[service].Healthy })
 	t.Journal.Deferred = nil
 	for _, service := range t.Journal.Down {
 		s, err := t.Service(ctx, service)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/store/fsm"
@@ -160,7 +161,7 @@ func (a *Agent) unwanted(ctx context.Context, q planRequest, f host.Frozen) (_ [
 		}
 	}
 	names := patch.WithheldNames(f.Packages, wanted, f.Sources)
-	others := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool {
+	others := lists.Without(f.Packages, func(one model.PackageChange) bool {
 		return one.From == "" || slices.Contains(names, one.Name)
 	})
 	return patch.WithheldFor(others, f.Sources), nil
