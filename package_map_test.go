@@ -17,7 +17,7 @@ import (
 
 func TestPackageMap(t *testing.T) {
 	var page strings.Builder
-	for _, top := range []string{"cmd", "api", "upgrader", "cluster", "store", "staging", "client", "model", "internal", "e2e"} {
+	for _, top := range []string{"cmd", "api", "upgrader", "host", "cluster", "store", "staging", "client", "model", "internal", "e2e"} {
 		fmt.Fprintf(&page, "\n## %s\n\n| package | job |\n|---|---|\n", top)
 		jobs := packageJobs(t, top)
 		for _, dir := range slices.Sorted(maps.Keys(jobs)) {

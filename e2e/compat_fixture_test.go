@@ -57,7 +57,7 @@ func unpacked(t *testing.T, packed string) (path string) {
 	t.Helper()
 	raw, err := os.ReadFile(packed)
 	if err != nil {
-		t.Fatalf("%v: CONTRIBUTING.md says how to write the fixtures of a release", err)
+		t.Fatalf("%v: docs/dev/releases.md says how to write the fixtures of a release", err)
 	}
 	path = filepath.Join(t.TempDir(), "unpacked")
 	check(t, os.WriteFile(path, must[[]byte](t)(io.ReadAll(must[*gzip.Reader](t)(gzip.NewReader(bytes.NewReader(raw))))), 0o600))

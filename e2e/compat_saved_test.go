@@ -90,7 +90,7 @@ func unpackSaved(t *testing.T, r released.Release, b lab.Build) saved {
 func unpackTree(t *testing.T, file, dir string) {
 	packed, err := os.ReadFile(file)
 	if err != nil {
-		t.Fatalf("%v: CONTRIBUTING.md says how to write the fixtures of a release", err)
+		t.Fatalf("%v: docs/dev/releases.md says how to write the fixtures of a release", err)
 	}
 	z := must[*zstd.Decoder](t)(zstd.NewReader(bytes.NewReader(packed)))
 	defer z.Close()

@@ -1,4 +1,4 @@
-# This workflow has no signing key. A maintainer signs the draft: see "Releases" in CONTRIBUTING.md.
+# This workflow has no signing key. A maintainer signs the draft: see docs/dev/releases.md.
 name: release
 
 on:

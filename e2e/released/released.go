@@ -1,5 +1,5 @@
 // Package released lists the released commits. The compatibility tests open the saved data of each, and compile only
-// the newest; CONTRIBUTING.md says how to add one.
+// the newest; docs/dev/releases.md says how to add one.
 package released
 
 // Release is a commit whose stored data every later build must open.

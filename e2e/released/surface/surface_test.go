@@ -20,6 +20,9 @@ const root = "../../.."
 //go:embed testdata/moved.txt
 var moved string
 
+// retired is a message that the release sends only to members before it.
+const retired = "json upgrader/readiness.ReadyQuestion"
+
 func TestReleasedSurface(t *testing.T) {
 	current, err := Read(t.Context(), root, t.TempDir())
 	if err != nil {
@@ -34,7 +37,9 @@ func TestReleasedSurface(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: write it with `go test ./e2e/released/surface -update`", err)
 	}
-	if missing := current.Missing(Parse(strings.NewReplacer(strings.Fields(moved)...).Replace(string(text)))); len(missing) > 0 {
+	promised := Parse(strings.NewReplacer(strings.Fields(moved)...).Replace(string(text)))
+	delete(promised, retired)
+	if missing := current.Missing(promised); len(missing) > 0 {
 		t.Errorf("release %s has these, and they must stay (docs/explanation/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
 	}
 }
