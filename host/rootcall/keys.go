@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/host/deploy"
 	hostpatch "github.com/theseusd/theseus/host/patch"
 	"github.com/theseusd/theseus/host/records"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )

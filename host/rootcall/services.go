@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/host/deploy"
 	"github.com/theseusd/theseus/host/instance"
 	"github.com/theseusd/theseus/host/records"
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/manifest"

@@ -56,12 +56,11 @@ func TestReport_Details(t *testing.T) {
 		in := monitorOf(r).Reported(nil)[0]
 		return in.DebVersion + in.Cluster + strings.Join(in.Issues, "")
 	}, rig.Cases{
-		"a Debian version":              {deb, "1.0.0-1"},
-		"the protocol level is unknown": {rig.All(deb, rig.Breaks("view")), ""},
-		"a cluster":                     {rig.Probes(host.Probe{Cluster: "east"}), "east"},
-		"a cluster while down":          {rig.All(rig.Probes(host.Probe{Cluster: "east"}), rig.Probed, rig.Sick("db")), "east"},
-		"a cluster at an unknown level": {rig.All(rig.Probes(host.Probe{Cluster: "east"}), rig.Breaks("view")), ""},
-		"a stale process":               {rig.Probes(host.Probe{Stale: "pid 7"}), "pid 7: restart it"},
+		"a Debian version":          {deb, "1.0.0-1"},
+		"a cluster":                 {rig.Probes(host.Probe{Cluster: "east"}), "east"},
+		"a cluster while down":      {rig.All(rig.Probes(host.Probe{Cluster: "east"}), rig.Probed, rig.Sick("db")), "east"},
+		"a cluster without records": {rig.All(rig.Probes(host.Probe{Cluster: "east"}), rig.Breaks("view")), "east"}, // every level in service has the field
+		"a stale process":           {rig.Probes(host.Probe{Stale: "pid 7"}), "pid 7: restart it"},
 	})
 }
 

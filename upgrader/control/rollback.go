@@ -90,7 +90,7 @@ func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, ignore []st
 // refuseSilentHosts refuses a rollback that would stop the serving instances, and then wait for a host that is down.
 func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, restored bool) error {
 	o := p.Upgrade.Outage
-	if !o.BarsRollback() || o.Active() || s.Cluster.Ping == nil {
+	if !o.BarsRollback() || o.Active() {
 		return nil
 	}
 	needed := map[string]bool{}

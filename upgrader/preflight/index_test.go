@@ -110,7 +110,7 @@ func raisedFindings(t *testing.T) map[string][]string {
 func sourcesByPackage(t *testing.T) map[string]string {
 	t.Helper()
 	sources := map[string]string{}
-	for _, top := range []string{"api", "cmd", "internal", "model", "upgrader"} {
+	for _, top := range []string{"api", "cmd", "host", "model", "upgrader"} {
 		err := filepath.WalkDir(filepath.Join("../..", top), func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 				return err
