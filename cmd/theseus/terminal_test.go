@@ -113,7 +113,7 @@ var update = flag.Bool("update", false, "write the pictures into testdata")
 // The responses were recorded from real members.
 func TestStatus_Fits80x24(t *testing.T) {
 	r := record(t, "GET /info 200 @info", "GET /system/consensus/peers 200 @peers", "GET /services 200 []", "GET /jobs 200 []", "GET /system/upgrade/status 200 @status")
-	for name, from := range map[string]string{"info": "testdata/rolling/info.json", "peers": "testdata/rolling/peers.json", "status": "internal/runs/testdata/rolling.json"} {
+	for name, from := range map[string]string{"info": "testdata/rolling/info.json", "peers": "testdata/rolling/peers.json", "status": "run/testdata/rolling.json"} {
 		text, err := os.ReadFile(from)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(r.dir, name), text, 0o600)

@@ -2,7 +2,6 @@ package drive
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
@@ -185,21 +184,6 @@ func TestSurvey_ComparesRarelyAfterFinishedUpgrade(t *testing.T) {
 		}
 		now = now.Add(compareEvery)
 	}
-}
-
-// recordingPeers answers every ping, and records the proposed obstacles.
-type recordingPeers struct {
-	fakePeers
-	proposed []string
-}
-
-func (a *recordingPeers) Ping(context.Context, string) error { return nil }
-
-func (a *recordingPeers) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
-	var w fsm.UpgradeWait
-	err := json.Unmarshal(c.Body, &w)
-	a.proposed = append(a.proposed, w.Wait.Why)
-	return fsm.Answer{}, err
 }
 
 // The preparations for a turn are undone when that turn is no longer imminent.
