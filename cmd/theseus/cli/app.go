@@ -47,6 +47,7 @@ type App struct {
 	typed string // user:password entered at the prompt
 	// lacksLogin is set if the command has tried this host's member with no setting at all.
 	lacksLogin bool
+	asHost     bool // the last client has the token of root on this host
 }
 
 // terminal reports whether f is a terminal that can redraw a line.

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/internal/hosttoken"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
@@ -40,8 +41,8 @@ func (a *App) dial(ctx context.Context) (*client.Client, error) {
 	if err == nil && a.flags.via != "" {
 		api, err = api.Via(ctx, a.flags.via)
 	}
-	if err != nil {
-		return nil, err
+	if err != nil || a.asHost { // the host's token may not read the features
+		return api, err
 	}
 	if err := refuseOldServer(ctx, api); err != nil {
 		api.Close()
@@ -81,6 +82,7 @@ func (a *App) connect() (*client.Client, error) {
 		}
 		conf.Token = in.Token
 	}
+	a.asHost = strings.HasPrefix(conf.Token, hosttoken.Prefix)
 	a.lacksLogin = len(in.Endpoints) == 0 && a.flags.endpoint+a.flags.ca+conf.Token+conf.User == ""
 	if conf.CA, err = a.CACert(); err != nil {
 		return nil, err
@@ -113,9 +115,6 @@ func (a *App) WithLocal(c *cobra.Command, do func(*client.Client) error) error {
 		return err
 	}
 	defer api.Close()
-	if err := refuseOldServer(c.Context(), api); err != nil {
-		return err
-	}
 	return do(api)
 }
 
