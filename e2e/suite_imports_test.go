@@ -168,7 +168,7 @@ func TestKinds_NamedOnlyByWiring(t *testing.T) {
 		source := must[[]byte](t)(os.ReadFile(file))
 		found := naming.FindString(string(source))
 		name := strings.TrimPrefix(file, builder.Root()+"/")
-		if found == "" || strings.HasPrefix(name, "e2e/") {
+		if found == "" || within(name, "e2e", "api") { // in api, a is the server
 			continue
 		}
 		if i := slices.IndexFunc(mayNameKinds, func(prefix string) bool { return strings.HasPrefix(name, prefix) }); i >= 0 {

@@ -21,6 +21,9 @@ func isRetired(change string) bool {
 // packageOf finds the package in a change: "./model.Run: removed", "package MODULE/model: removed".
 var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module) + `/)([\w/]+)[.:]`)
 
+// aside matches what apidiff prints about an object with two changes. It also reports the first one as usual.
+var aside = regexp.MustCompile(`^(! second, different message|first: |second: )`)
+
 // breaks returns the lines of an apidiff report that break a promise.
 func breaks(report string) (found []string) {
 	for line := range strings.Lines(report) {
@@ -29,7 +32,7 @@ func breaks(report string) (found []string) {
 		pkg := packageOf.FindStringSubmatch(change)
 		switch {
 		case pkg != nil && !slices.Contains(promised, pkg[1]):
-		case isRetired(change), onlyMoved(what):
+		case isRetired(change), onlyMoved(what), aside.MatchString(change):
 		default:
 			found = append(found, change)
 		}

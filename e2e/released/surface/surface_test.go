@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/released"
+	"github.com/theseusd/theseus/internal/lists"
 )
 
 var update = flag.Bool("update", false, "write the list of the newest release from its source in the git history")
@@ -20,8 +21,8 @@ const root = "../../.."
 //go:embed testdata/moved.txt
 var moved string
 
-// retired is a message that the release sends only to members before it.
-const retired = "json upgrader/readiness.ReadyQuestion"
+// retired has what the release needs only for members before it: a message, and two fields that its CLI reads.
+var retired = []string{"json upgrader/readiness.ReadyQuestion", "json cmd/theseus: note", "json cmd/theseus: ok"}
 
 func TestReleasedSurface(t *testing.T) {
 	current, err := Read(t.Context(), root, t.TempDir())
@@ -37,9 +38,14 @@ func TestReleasedSurface(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: write it with `go test ./e2e/released/surface -update`", err)
 	}
-	promised := Parse(strings.NewReplacer(strings.Fields(moved)...).Replace(string(text)))
-	delete(promised, retired)
-	if missing := current.Missing(promised); len(missing) > 0 {
+	promised := Parse(string(text))
+	for line := range strings.Lines(moved) {
+		was, is, _ := strings.Cut(strings.TrimSpace(line), " ")
+		promised["json "+is] = promised["json "+was]
+		delete(promised, "json "+was)
+	}
+	missing := lists.Without(current.Missing(promised), func(name string) bool { return slices.Contains(retired, name) })
+	if len(missing) > 0 {
 		t.Errorf("release %s has these, and they must stay (docs/explanation/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
 	}
 }
