@@ -2,6 +2,7 @@
 //
 // The replicated record, model.Upgrade, holds all state. The loop in loop.go reads the record, takes one action, and
 // proposes the result. After a crash the next process continues from the record. Start reading at rollout/ordinary.go.
+// upgrader.go, services.go and checks.go have the wiring, and cleanup*.go keeps the disk in line with the record.
 //
 // The jobs import the engine, and never each other:
 //
