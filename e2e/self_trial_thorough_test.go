@@ -77,7 +77,7 @@ func TestTrial_RunsOnEveryMember(t *testing.T) {
 	check(t, c.Run(ctx, m, quick))
 	end := followed(t, c)
 	text := strings.Join(end.Transcript, "\n")
-	if end.Status != "finished" || strings.Count(text, "passed its trial run") != 3 || strings.Contains(text, "no replay") ||
+	if end.Status != "finished" || strings.Count(text, "passed its trial run") != 3 ||
 		!strings.Contains(text, "rollback to 1.0.0 is proven, ") {
 		t.Errorf("the upgrade ended %+v", end)
 	}

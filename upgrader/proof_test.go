@@ -226,17 +226,6 @@ func daemon(t *testing.T, dir, fault string) string {
 	return path
 }
 
-// oldSelfCheck wraps a binary so that its self-check uses the first report format.
-func oldSelfCheck(t *testing.T, dir, of string) string {
-	t.Helper()
-	path := filepath.Join(dir, "ancient")
-	script := "#!/bin/sh\nshift 2\nexec " + of + " self-check --report=1 \"$@\"\n"
-	if err := os.WriteFile(path, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func set(value string) fsm.ParamSet { return fsm.ParamSet{Profile: "p", Key: "k", Value: value} }
 
 func TestCanary_RollbackTest(t *testing.T) {
@@ -255,7 +244,6 @@ func TestCanary_RollbackTest(t *testing.T) {
 			path := c.members["n1"].up.Daemon.Own.Previous()
 			c.do(errors.Join(os.Remove(path), os.WriteFile(path, []byte("another"), 0o755)))
 		}},
-		{"older self-check format", oldSelfCheck(t, dir, good), "", "is not proven, commands replayed: 0 (records only, no replay", nil},
 		{"no copy was kept", good, "", "is not proven, commands replayed: 0 (no copy was kept", func(c *fleet) { c.do(os.Remove(c.copyOf("n1"))) }},
 		{"log truncated repeatedly", good, "", "is proven, commands replayed: 302", func(c *fleet) {
 			for i := range 300 {

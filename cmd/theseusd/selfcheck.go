@@ -55,7 +55,8 @@ func (t trial) run(w io.Writer, args []string) error {
 		return err
 	})
 	var err error
-	r := binary.SelfCheckReport{Version: version, Platform: platform()}
+	// A caller of release 1.0 reads only version 3, which has the same fields. It must be able to show the refusal of its data.
+	r := binary.SelfCheckReport{V: min(t.report, binary.SelfCheckVersion), Version: version, Platform: platform()}
 	if r.Capabilities, err = binary.EffectiveCapabilities(); err != nil {
 		return err
 	}
@@ -73,7 +74,7 @@ func (t trial) run(w io.Writer, args []string) error {
 	}
 	for _, of := range reports {
 		of.Image = image
-		if err := json.NewEncoder(w).Encode(of.As(t.report)); err != nil {
+		if err := json.NewEncoder(w).Encode(of); err != nil {
 			return err
 		}
 	}
@@ -101,7 +102,7 @@ func tryAll(copies []trialCopy, common binary.SelfCheckReport) []binary.SelfChec
 // trialCopy is a copy of the records, and an optional file of commands to apply to it.
 type trialCopy struct{ records, commands string }
 
-// copies returns the copies to try, in order. An older caller passes only one, and reads only one report.
+// copies returns the copies to try, in order.
 func (t trial) copies() (all []trialCopy) {
 	if len(t.records) == 0 {
 		return []trialCopy{{}} // try reports the missing argument
@@ -113,9 +114,6 @@ func (t trial) copies() (all []trialCopy) {
 			one.commands = t.commands[i-plain]
 		}
 		all = append(all, one)
-	}
-	if !binary.SelfCheckTries(t.report) {
-		all = all[len(all)-1:]
 	}
 	return all
 }

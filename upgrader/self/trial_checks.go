@@ -2,9 +2,7 @@ package self
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os/exec"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -35,7 +33,7 @@ func (b *workspace) run(ctx context.Context) preflight.TrialResult {
 	var want replay.Replayed
 	both, ctx := errgroup.WithContext(ctx) // in parallel, because the self-check is usually a single process
 	both.Go(func() (err error) {
-		reports, err = b.selfChecks(ctx, inputs)
+		reports, err = b.selfCheck(ctx, inputs)
 		return err
 	})
 	both.Go(func() (err error) {
@@ -50,9 +48,6 @@ func (b *workspace) run(ctx context.Context) preflight.TrialResult {
 	if found := b.readFindings(reports[0]); len(found) > 0 {
 		return preflight.TrialResult{Findings: found}
 	}
-	if !reports[0].Replays() {
-		return preflight.TrialResult{Note: fmt.Sprintf("records only, no replay: the self-check of %s uses an older format", reports[0].Version)}
-	}
 	t := preflight.TrialResult{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), Outgrown: b.outgrown}
 	if scenario != nil && len(t.Findings) == 0 {
 		t.Findings = b.scenarioFindings(reports[2], scenario, want)
@@ -63,32 +58,8 @@ func (b *workspace) run(ctx context.Context) preflight.TrialResult {
 	return t
 }
 
-// selfChecks has the binary run all checks, in one process if it supports that.
-func (b *workspace) selfChecks(ctx context.Context, all []check) ([]binary.SelfCheckReport, error) {
-	last, err := b.selfCheck(ctx, all...)
-	if ended := new(exec.ExitError); len(last) == len(all) || err != nil && !errors.As(err, &ended) {
-		return last, err
-	}
-	// Run the checks one by one: an older build runs only the last check that it is given, and the oldest do
-	// not support commands.
-	reports, bad := b.selfCheck(ctx, all[0])
-	if bad != nil || !reports[0].Replays() {
-		return reports, bad
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, one := range all[1 : len(all)-1] {
-		r, bad := b.selfCheck(ctx, one)
-		if bad != nil {
-			return nil, bad
-		}
-		reports = append(reports, r...)
-	}
-	return append(reports, last...), nil
-}
-
-func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]binary.SelfCheckReport, error) {
+// selfCheck has the binary run all checks in one process.
+func (b *workspace) selfCheck(ctx context.Context, checks []check) ([]binary.SelfCheckReport, error) {
 	var args []string
 	for _, c := range checks {
 		args = append(args, "--records", b.path(c.records))
@@ -100,6 +71,9 @@ func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]binary.Se
 	reports, err := binary.RunHashedSelfCheck(ctx, b.executable, b.image, args, time.Duration(len(checks))*b.limit)
 	if err != nil {
 		return nil, err
+	}
+	if len(reports) != len(checks) {
+		return nil, fmt.Errorf("trial run of %s: it printed %d reports, expected %d", b.executable, len(reports), len(checks))
 	}
 	return reports, b.Tried(reports[0])
 }
@@ -120,9 +94,6 @@ func (b *workspace) reportFindings(r binary.SelfCheckReport) (found []string) {
 	}
 	if r.Platform != b.Self.Platform {
 		found = append(found, fmt.Sprintf("%s is built for %s, this member is %s", r.Version, r.Platform, b.Self.Platform))
-	}
-	if !r.Replays() {
-		return found
 	}
 	have, err := binary.EffectiveCapabilities()
 	if err != nil {

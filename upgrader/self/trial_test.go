@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// reportAll runs the requested self-checks. An older build runs only the last.
+// reportAll runs the requested self-checks.
 func reportAll(args []string, fault string) error {
 	var files []map[string]string
 	for i, arg := range args {
@@ -45,7 +45,7 @@ func reportAll(args []string, fault string) error {
 			files[len(files)-1][arg] = args[i+1]
 		}
 	}
-	if fault == "earlier" || fault == "first" {
+	if fault == "skipping" {
 		files = files[len(files)-1:]
 	}
 	for _, one := range files {
@@ -79,8 +79,6 @@ func trialReport(files map[string]string, fault string) (r binary.SelfCheckRepor
 		}
 	}
 	switch {
-	case fault == "first":
-		r = r.As(1)
 	case fault == "version":
 		r.Version = "1.2.0"
 	case fault == "platform":
@@ -150,8 +148,7 @@ func TestRun_DetectsDifferences(t *testing.T) {
 	}
 	for fault, want := range map[string]string{
 		"none":      "",
-		"earlier":   "",
-		"first":     "",
+		"skipping":  "it printed 1 reports, expected 3",
 		"version":   "reports version 1.2.0, not 1.1.0",
 		"platform":  "is built for plan9/mips",
 		"reading":   "1.1.0 reads different records from 1.0.0",
@@ -170,8 +167,8 @@ func TestRun_DetectsDifferences(t *testing.T) {
 			if found := strings.Join(r.Findings, "\n"); (found == "") != (want == "") || !strings.Contains(found, want) {
 				t.Errorf("found %q, not %q", found, want)
 			}
-			if runs := map[string]int{"none": 1, "earlier": 3}[fault]; runs != 0 && (r.Scope() != "commands replayed: 2" || m.tried != runs) {
-				t.Errorf("%s, in %d processes, not %d", r.Scope(), m.tried, runs)
+			if fault == "none" && (r.Scope() != "commands replayed: 2" || m.tried != 1) {
+				t.Errorf("%s, in %d processes, not 1", r.Scope(), m.tried)
 			}
 			if left, err := filepath.Glob(filepath.Join(m.DataDir, dirPrefix+"*")); err != nil || len(left) > 0 {
 				t.Errorf("left behind: %q, %v", left, err)

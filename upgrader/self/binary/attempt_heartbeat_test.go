@@ -55,8 +55,6 @@ func TestStartupTimeout_UsesLongestTrialRun(t *testing.T) {
 	recordTrial(SelfCheckVersion, "b", time.Millisecond)
 	want("b", shortestStart)
 	want("a", 0)
-	recordTrial(2, "c", time.Minute) // report version 2 predates heartbeats
-	want("c", 0)
 }
 
 // heartbeat returns a Heartbeat that writes to a temporary directory.

@@ -11,14 +11,14 @@ const (
 type trialRecord struct {
 	V     int           `json:"v"`
 	Image string        `json:"image"`
-	Beats bool          `json:"beats"`
+	Beats bool          `json:"beats"` // always true; the watcher of 1.7 expects heartbeats only then
 	Took  time.Duration `json:"took"`
 }
 
 // Tried records a trial run of a candidate binary. If the same binary is tried several times, the
 // record keeps the longest duration.
 func (r Attempts) Tried(report SelfCheckReport) error {
-	t := trialRecord{V: SidecarVersion, Image: report.Image, Beats: report.Beats(), Took: report.Took}
+	t := trialRecord{V: SidecarVersion, Image: report.Image, Beats: true, Took: report.Took}
 	var before trialRecord
 	if found, err := r.files.Read("tried", &before); err == nil && found && before.Image == t.Image {
 		t.Took = max(t.Took, before.Took)
@@ -26,11 +26,11 @@ func (r Attempts) Tried(report SelfCheckReport) error {
 	return r.files.Write("tried", t)
 }
 
-// StartOf returns the startup timeout for an image, or 0 if the image is not known to send heartbeats.
+// StartOf returns the startup timeout for an image, or 0 if the image has had no trial run.
 func (r Attempts) StartOf(image string) time.Duration {
 	var t trialRecord
 	found, err := r.files.Read("tried", &t)
-	if err != nil || !found || t.Image != image || !t.Beats {
+	if err != nil || !found || t.Image != image {
 		return 0
 	}
 	return max(shortestStart, startFactor*t.Took)

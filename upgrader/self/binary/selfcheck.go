@@ -21,12 +21,10 @@ import (
 //
 //	theseusd self-check --report=N --records COPY [--commands FILE] -- DAEMON-FLAGS
 //
-// N is the highest report version that the caller reads. From version 4 on, --records and --commands may be
-// repeated, and the copies are tried at the same time.
+// N is the highest report version that the caller reads. --records and --commands may be repeated, and the
+// copies are tried at the same time.
 
-// SelfCheckVersion is the newest report version that this program writes and reads. Version 2 adds the replay of
-// commands. Version 3 means that the daemon sends heartbeats during an attempt. Version 4 checks several
-// copies in one process, with a report for each.
+// SelfCheckVersion is the report version that this program writes and reads.
 const SelfCheckVersion = 4
 
 // SelfCheckReport is the JSON that a new binary's self-check prints on standard output. No findings means that the
@@ -39,7 +37,6 @@ type SelfCheckReport struct {
 	Digest   string   `json:"digest"` // of the state that it read
 	Findings []string `json:"findings"`
 
-	// The following fields were added in report version 2.
 	Replayed     int      `json:"replayed,omitempty"`     // commands applied to the copy before Digest was taken
 	Tried        string   `json:"tried,omitempty"`        // the digest after also applying the sample commands
 	Steps        []string `json:"steps,omitempty"`        // digest prefixes after each command, if requested
@@ -50,34 +47,14 @@ type SelfCheckReport struct {
 
 const outputLimit = 64 << 10 // for each of a self-check's stdout and stderr
 
-// As converts r to the report version that the caller reads, which may be older.
-func (r SelfCheckReport) As(version int) SelfCheckReport {
-	r.V = max(1, min(version, SelfCheckVersion))
-	if r.V < 2 {
-		r.Replayed, r.Tried, r.Steps, r.Capabilities = 0, "", nil, 0
-	}
-	return r
-}
-
-// Replays reports whether the self-check that wrote r can replay commands.
-func (r SelfCheckReport) Replays() bool { return r.V >= 2 }
-
-// SelfCheckTries reports whether, at this report version, a self-check checks all copies passed to it and not only the
-// last.
-func SelfCheckTries(version int) bool { return version >= 4 }
-
-// Beats reports whether the binary that wrote r sends heartbeats.
-func (r SelfCheckReport) Beats() bool { return r.V >= 3 }
-
-// RunSelfCheck runs `next self-check --report=N args…` with a timeout of limit. It returns a report for each copy, or
-// only for the last if the binary uses an older report version. It fails if the binary cannot be executed,
-// exits with an error, is killed, times out or prints anything but reports.
+// RunSelfCheck runs `next self-check --report=N args…` with a timeout of limit. It returns a report for each copy.
+// It fails if the binary cannot be executed, exits with an error, is killed, times out or prints anything but reports.
 func RunSelfCheck(ctx context.Context, next string, args []string, limit time.Duration) ([]SelfCheckReport, error) {
 	return RunHashedSelfCheck(ctx, next, "", args, limit)
 }
 
 // imageVariable is the environment variable that tells a self-check the image of its own binary. ChildEnv
-// does not pass it on. A release that does not know the variable hashes its binary instead.
+// does not pass it on.
 const imageVariable = "SELF_CHECK_IMAGE"
 
 // SelfCheckImage returns the image of the running self-check. It uses the caller's hash if one was passed.
@@ -130,14 +107,8 @@ func readReports(stdout []byte) (all []SelfCheckReport, err error) {
 }
 
 func readReport(stdout []byte) (r SelfCheckReport, err error) {
-	var head struct {
-		V int `json:"v"`
-	}
-	if json.Unmarshal(stdout, &head) != nil || head.V < 1 || head.V > SelfCheckVersion {
-		head.V = SelfCheckVersion // the version that the decoder's error will name
-	}
-	if err := strictjson.DecodeVersion(stdout, head.V, &r); err != nil {
-		return r, fmt.Errorf("its output is not a self-check report in a supported format (versions 1 to %d): %w%s", SelfCheckVersion, err, OutputTail(stdout))
+	if err := strictjson.DecodeVersion(stdout, SelfCheckVersion, &r); err != nil {
+		return r, fmt.Errorf("its output is not a self-check report of version %d: %w%s", SelfCheckVersion, err, OutputTail(stdout))
 	}
 	if r.Version == "" || r.Image == "" || r.Platform == "" {
 		return r, errors.New("its report lacks the version, image or platform")

@@ -32,13 +32,14 @@ func TestSelfCheck_ReturnsReport(t *testing.T) {
 func TestSelfCheck_Failures(t *testing.T) {
 	p := newTestDirs(t, os.Geteuid())
 	for variant, want := range map[string]string{
-		"exit":   "exit status 1: daemon: this build cannot start",
-		"killed": "signal: killed",
-		"hang":   "no answer within",
-		"chatty": "not a self-check report in a supported format (versions 1 to 4)",
-		"flood":  "printed more than 65536 bytes",
-		"future": "it has version 5, this program reads version 4",
-		"mute":   "lacks the version",
+		"exit":    "exit status 1: daemon: this build cannot start",
+		"killed":  "signal: killed",
+		"hang":    "no answer within",
+		"chatty":  "not a self-check report of version 4",
+		"flood":   "printed more than 65536 bytes",
+		"future":  "it has version 5, this program reads version 4",
+		"ancient": "it has version 3, this program reads version 4",
+		"mute":    "lacks the version",
 	} {
 		limit := time.Minute
 		if variant == "hang" {
@@ -75,15 +76,5 @@ func TestSelfCheck_FiltersEnvironment(t *testing.T) {
 	}
 	if !strings.Contains(got, "\nTHESEUS_LOG_LEVEL=debug") {
 		t.Error("the trial run did not inherit THESEUS_LOG_LEVEL")
-	}
-}
-
-func TestSelfCheck_OldReportVersion(t *testing.T) {
-	p := newTestDirs(t, os.Geteuid())
-	for variant, replays := range map[string]bool{"ancient": false, "good 2": true} {
-		r, err := try(t, p.put(t, "next", variant, ""), time.Minute)
-		if err != nil || r.Version != variant || r.Replays() != replays {
-			t.Errorf("%s: report %+v, %v", variant, r, err)
-		}
 	}
 }

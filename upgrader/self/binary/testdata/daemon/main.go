@@ -93,7 +93,7 @@ func selfCheck(variant string) error {
 	case "future":
 		r.V = binary.SelfCheckVersion + 1
 	case "ancient":
-		r = r.As(1)
+		r.V = binary.SelfCheckVersion - 1
 	case "exit":
 		return errors.New("this build cannot start")
 	case "killed":
