@@ -63,7 +63,7 @@ func (n *Node) requestCAChange(ctx context.Context, what string, of func(model.A
 		return err
 	}
 	if s.cas.Number == 0 {
-		return model.Problemf(model.Conflict, "change the API CA: the cluster keeps the CA of an earlier release until the upgrade of all members is completed: try again after that")
+		return model.Problemf(model.Conflict, "change the API CA: the cluster has not recorded its CA yet: try again")
 	}
 	r, err := of(s.cas)
 	if err != nil {

@@ -18,7 +18,7 @@ func TestAuthorize_CompromisedMember(t *testing.T) {
 		bad = h.members[0]
 	}
 	propose := func(c fsm.Command) error {
-		return bad.node.calls.Post(h.ctx(), leader.self.ID, "/propose", c.Encode(), nil)
+		return bad.node.calls.PostOnce(h.ctx(), leader.self.ID, "/propose", "0", c.Encode(), nil)
 	}
 	before := leader.node.raft.CommitIndex()
 	for _, c := range []fsm.Command{

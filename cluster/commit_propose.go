@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"strconv"
 	"time"
 
@@ -119,8 +118,7 @@ func (n *Node) answerPropose(ctx context.Context, peer string, data []byte) (any
 	return n.applyFor(ctx, peer, data, nil)
 }
 
-// If it cannot unpack the chunk, answerPacked returns NotFound, the same error that an older release without
-// this call returns.
+// If it cannot unpack the chunk, answerPacked returns NotFound, and the proposer sends the whole chunk.
 func (n *Node) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
 	data, err := n.raft.Chunks.Unpack(packed)
 	if err != nil {
@@ -131,11 +129,9 @@ func (n *Node) answerPacked(ctx context.Context, peer string, packed []byte) (an
 
 // applyFor handles a proposal from another member.
 func (n *Node) applyFor(ctx context.Context, peer string, data, packed []byte) (r proposalReply, err error) {
-	after := uint64(math.MaxUint64) // the proposal never expires, because older builds send no index and do not understand ExpiredAt
-	if tag := port.Tag(ctx); tag != "" {
-		if after, err = strconv.ParseUint(tag, 10, 64); err != nil {
-			return r, model.Problemf(model.Malformed, "parse the proposal's base index: %w", err)
-		}
+	after, err := strconv.ParseUint(port.Tag(ctx), 10, 64)
+	if err != nil {
+		return r, model.Problemf(model.Malformed, "parse the proposal's base index: %w", err)
 	}
 	r, err = n.applyHere(ctx, peer, after, data, packed)
 	n.raft.Hurry(peer)

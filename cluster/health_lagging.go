@@ -9,8 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// answerLagging reports which members are not appending entries. The answer comes from the leader, which
-// knows this even for members that run an older release.
+// answerLagging reports which members are not appending entries. Only the leader knows that.
 func (n *Node) answerLagging(ctx context.Context, _ string, q model.ReplicationQuestion) (any, error) {
 	if q.Forwarded {
 		return n.lagging(ctx, q.Members)

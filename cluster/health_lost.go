@@ -95,8 +95,8 @@ func (a lostAnswer) betterCandidate(b lostAnswer) bool {
 	return a.Index > 0 && cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index), cmp.Compare(a.id, b.id)) > 0
 }
 
-// pollVoters asks all voters except the leader in parallel, including this member. A voter whose older build
-// lacks the call counts as still in contact with the leader.
+// pollVoters asks all voters except the leader in parallel, including this member. A voter that does not
+// answer counts as still in contact with the leader.
 func (n *Node) pollVoters(ctx context.Context, leader string) map[string]lostAnswer {
 	ctx, cancel := context.WithTimeout(ctx, lostLimit)
 	defer cancel()

@@ -77,14 +77,9 @@ func (n *Node) answerLeader(context.Context, string, []byte) (any, error) {
 	return pki.JoinPeer{ID: p.Leader, Key: p.Key}, nil
 }
 
-// giveUpVote asks the leader, through peer, to remove this member's vote. Older builds do not know the call,
-// which is not an error.
+// giveUpVote asks the leader, through peer, to remove this member's vote.
 func (n *Node) giveUpVote(ctx context.Context, peer string) error {
-	err := n.calls.Call(ctx, peer, pathDemote, memberRequest{Member: n.Self.ID}, nil)
-	if kind := model.KindOf(err); kind == model.NotFound || kind == model.Forbidden {
-		return nil
-	}
-	return err
+	return n.calls.Call(ctx, peer, pathDemote, memberRequest{Member: n.Self.ID}, nil)
 }
 
 func (n *Node) askToJoin(ctx context.Context, peer string) error {

@@ -24,7 +24,7 @@ func TestAdmit_RefusesEntriesThatCannotBeApplied(t *testing.T) {
 		for again := true; again; {
 			leader := h.leader()
 			term, before := leader.node.raft.Term(), leader.node.raft.CommitIndex()
-			err := bad.node.calls.Post(h.ctx(), leader.self.ID, "/propose", data, nil)
+			err := bad.node.calls.PostOnce(h.ctx(), leader.self.ID, "/propose", "0", data, nil)
 			after := leader.node.raft.CommitIndex()
 			if again = !leader.node.Leading() || leader.node.raft.Term() != term; again {
 				continue

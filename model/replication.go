@@ -5,7 +5,7 @@ import "time"
 // The code in replication*.go defines the request that checks which members are currently replicating the leader's
 // log, and marks the calls that need not wait for replication.
 
-// ReplicationPath is served by every member; a follower forwards to the leader. Earlier releases return NotFound.
+// ReplicationPath is served by every member; a follower forwards to the leader.
 const ReplicationPath = "/lagging"
 
 // ReplicationLimit is how long members may take to store the probe entry that the leader appends.

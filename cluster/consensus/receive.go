@@ -92,7 +92,7 @@ func succeeded(a raft.RPCResponse) bool {
 
 func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
 	r.Contact.recordTermStart(q.Term)
-	capCommit(q) // leaders that run older releases do not cap the commit index
+	capCommit(q)
 	before, failures := r.logEnd(), r.Disk.failedAppends.Load()
 	a := r.deliver(raft.RPC{Command: r.pastSnapshot(q)})
 	if succeeded(a) {

@@ -115,7 +115,7 @@ func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raf
 
 // shorten truncates a request to limit bytes. Raft limits only the number of entries, and a package chunk is
 // 512 KiB. Raft continues after the last entry sent (updateLastAppended in its replication.go). The commit
-// index is capped for followers of older releases, which do not cap it themselves.
+// index is capped as the follower will cap it, because the feed records it as what that follower knows.
 func shorten(q *raft.AppendEntriesRequest, limit int) {
 	size := 0
 	for i, l := range q.Entries {

@@ -149,19 +149,13 @@ func (j *StopJudge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m 
 	return left, absenceRefusal(m, lacking, lacking.Missing(len(voters), m.Name))
 }
 
-// lagging returns the members in ids that do not append a new entry from the leader. A leader of an earlier
-// release cannot report this, and then only the members' health reports are used.
+// lagging returns the members in ids that do not append a new entry from the leader.
 func (j *StopJudge) lagging(ctx context.Context, ids []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*model.ReplicationLimit)
 	defer cancel()
-	for _, id := range ids { // any member of this release forwards the request to the leader
-		var a model.ReplicationAnswer
-		err := j.Cluster.Call(ctx, id, model.ReplicationPath, model.ReplicationQuestion{Members: ids}, &a)
-		if model.KindOf(err) != model.NotFound {
-			return a.Lagging, err
-		}
-	}
-	return nil, nil
+	var a model.ReplicationAnswer
+	err := j.Cluster.Call(ctx, ids[0], model.ReplicationPath, model.ReplicationQuestion{Members: ids}, &a) // any member forwards it to the leader
+	return a.Lagging, err
 }
 
 func absenceRefusal(m model.Member, lacking rollout.Lacking, short string) error {

@@ -25,7 +25,7 @@ func (r replicating) Call(_ context.Context, member, path string, _, out any) er
 }
 
 func TestMayStop_LaggingVoterNotCounted(t *testing.T) {
-	three, released := members{"1": nil, "2": nil, "3": nil}, model.Problemf(model.NotFound, "it runs another version")
+	three := members{"1": nil, "2": nil, "3": nil}
 	for name, c := range map[string]struct {
 		cluster replicating
 		why     string
@@ -33,8 +33,6 @@ func TestMayStop_LaggingVoterNotCounted(t *testing.T) {
 		"all append":        {replicating{three, nil, nil}, ""},
 		"one of three lags": {replicating{three, []string{"3"}, nil}, "1 of 3 voters would be left, and a quorum is 2: n3 is up, but not ready yet"},
 		"one of five lags":  {replicating{members{"1": nil, "2": nil, "3": nil, "4": nil, "5": nil}, []string{"3"}, nil}, ""},
-		"released follower": {replicating{three, []string{"2"}, map[string]error{"2": released}}, "n2 is up, but not ready yet"},
-		"released leader":   {replicating{three, nil, map[string]error{"2": released, "3": released}}, ""},
 		"no leader":         {replicating{three, nil, map[string]error{"2": errors.New("there is no leader")}}, "cannot tell whether the other members can write without n1: there is no leader"},
 	} {
 		_, err := (&StopJudge{Node: nodeOf(c.cluster)}).judge(t.Context(), absencePictureOf(c.cluster.members), "n1")
