@@ -127,17 +127,23 @@ func (n *Node) Run(ctx context.Context) error {
 	wg.Go(func() { n.tellAddress(ctx) })
 	defer wg.Wait()
 	for {
-		n.checkClock(ctx)
+		n.RenewCertificates(ctx)
 		next := clockEvery
 		if len(n.Issues()) > 0 {
 			next = clockSoon
 		}
-		if err := n.renewCertificates(ctx); err != nil {
-			n.Log.Error("could not renew the certificates of this member", "error", err)
-		}
 		if !sleep.For(ctx, next) {
 			return ctx.Err()
 		}
+	}
+}
+
+// RenewCertificates compares the clock with those of the other members, and renews the certificates that are due.
+// It proposes nothing, and only logs a failure.
+func (n *Node) RenewCertificates(ctx context.Context) {
+	n.checkClock(ctx)
+	if err := n.renewCertificates(ctx); err != nil {
+		n.Log.Error("could not renew the certificates of this member", "error", err)
 	}
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"sync"
 
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/store"
@@ -37,7 +38,10 @@ func (d *daemon) keepOldData(context.Context) error {
 // raiseOldData waits until such data is at this build's protocol level.
 func (d *daemon) raiseOldData(ctx context.Context) error {
 	n := &node.Node{Self: d.self, Records: d.store, Cluster: d.node}
+	// A member may have been stopped for longer than its certificate lives, and no client could then read why it waits.
+	renew := sync.OnceFunc(func() { d.node.RenewCertificates(ctx) })
 	return self.Raiser{Node: n, Waits: func(reason string) {
+		renew()
 		text := "its data is from a release before 1.7, and is not converted yet, because " + reason
 		d.api.Awaits(text)
 		d.manager.Say("STATUS=" + text)
