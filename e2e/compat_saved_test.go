@@ -72,7 +72,7 @@ type saved struct {
 	facts savedFacts
 }
 
-// unpackSaved installs b on the members of a saved cluster, and starts none.
+// unpackSaved installs b on the members of a saved cluster, lets their certificates expire, and starts none.
 func unpackSaved(t *testing.T, r released.Release, b lab.Build) saved {
 	s := saved{dir: t.TempDir()}
 	plan := lab.Plan{Dir: s.dir, Bin: binaries(t, b), Prepare: func(m *lab.Member) error {
@@ -84,6 +84,9 @@ func unpackSaved(t *testing.T, r released.Release, b lab.Build) saved {
 	check(t, json.Unmarshal(must[[]byte](t)(os.ReadFile(filepath.Join(s.dir, savedFactsFile))), &s.facts))
 	s.Cluster = must[*lab.Cluster](t)(lab.Install(plan))
 	t.Cleanup(func() { end(t, s.Cluster, s.dir) })
+	for _, m := range s.Members {
+		expireCertificates(t, m)
+	}
 	return s
 }
 
