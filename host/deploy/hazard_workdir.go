@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,12 +16,22 @@ import (
 // sets aside, so they keep their files. At the next start systemd follows the link into the current tree. Any other
 // process is not restarted by a switch, and would be left in a deleted tree.
 
-// withoutUnitsDirectory splits off the uses in which a process of the unit has a path as its working directory.
+// withoutUnitsDirectory splits off the uses in which a process of the unit has a path as its working directory. It goes
+// by the control group, because a service starts and ends workers after its processes were listed.
 func (s Adoptee) withoutUnitsDirectory(uses []use) (others, working []use) {
+	own := map[string]bool{}
+	for _, pid := range s.Unit.Processes {
+		own[proc.ControlGroups(pid)] = true
+	}
 	for _, u := range uses {
-		if u.Kind == proc.Directory && slices.Contains(s.Unit.Processes, u.PID) {
+		group := proc.ControlGroups(u.PID)
+		switch {
+		case u.Kind != proc.Directory:
+			others = append(others, u)
+		case group == "": // the process has ended
+		case own[group]:
 			working = append(working, u)
-		} else {
+		default:
 			others = append(others, u)
 		}
 	}

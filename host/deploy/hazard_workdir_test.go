@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
@@ -14,7 +15,8 @@ func TestCheck_WorkingDirectory(t *testing.T) {
 	type testCase struct {
 		setting, cwd, writes string // the first two default to /opt/app
 		file, changed        string
-		writable, stranger   bool
+		writable             bool
+		unlisted             string // the unit of a further process that works there
 		err, note            string
 	}
 	const late = 1 << 36 // a start after all files were written
@@ -22,7 +24,8 @@ func TestCheck_WorkingDirectory(t *testing.T) {
 		"only reads":        {},
 		"a folder":          {setting: "/opt/app/bin", cwd: "/opt/app/bin"},
 		"not in package":    {setting: "/opt/app/own", file: "/opt/app/own/a.py", err: "the package lacks it"},
-		"another process":   {stranger: true, err: "is the working directory of process"},
+		"another process":   {unlisted: "ssh.service", err: "is the working directory of process"},
+		"a new worker":      {unlisted: "app.service"},
 		"an open log":       {writes: "/opt/app/out", err: "/opt/app/out is open for writing"},
 		"a closed file":     {file: "/opt/app/counter", err: "/opt/app/counter is not a program"},
 		"a packaged file":   {changed: "/opt/app/count", writable: true, err: "/opt/app/count was written since process"},
@@ -32,10 +35,11 @@ func TestCheck_WorkingDirectory(t *testing.T) {
 	}, func(h *fakehost.Host, c testCase) {
 		s := fakeService(h, "count")
 		h.Files("/opt/app/count", c.file, c.changed)
-		process := fakehost.Process{Cwd: cmp.Or(c.cwd, "/opt/app"), Writes: c.writes, Started: late}
+		process := fakehost.Process{Unit: "app.service", Cwd: cmp.Or(c.cwd, "/opt/app"), Writes: c.writes, Started: late}
 		s.Unit = Unit{Name: "app.service", Processes: []int{h.Process(process)},
 			Settings: map[string][]string{"WorkingDirectory": {cmp.Or(c.setting, "/opt/app")}}}
-		if c.stranger {
+		if c.unlisted != "" {
+			process.Unit = c.unlisted
 			h.Process(process)
 		}
 		if c.changed != "" {
@@ -48,5 +52,16 @@ func TestCheck_WorkingDirectory(t *testing.T) {
 		notes, err := s.Check()
 		h.Fails(err, c.err)
 		h.Says(strings.Join(notes, "\n"), c.note)
+	})
+}
+
+func TestCheck_EndedProcessIsNoObstacle(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		pid := h.Process(fakehost.Process{Unit: "app.service", Cwd: "/opt/app"})
+		uses := []use{{proc.Use{PID: pid, Kind: proc.Directory, Path: "/opt/app"}, "/opt/app"}}
+		h.EndProcess(pid, "app.service")
+		if others, _ := (Adoptee{}).withoutUnitsDirectory(uses); len(others) > 0 {
+			h.Errorf("obstacles: %v", others)
+		}
 	})
 }

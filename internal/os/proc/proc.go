@@ -210,6 +210,9 @@ func Sockets(pid int) (inodes []string) {
 	return inodes
 }
 
+// ControlGroups returns the kernel's list of a process's control groups, or "" if the process has ended.
+func ControlGroups(pid int) string { return listOf(pid).read("cgroup") }
+
 // InContainer reports whether a process has a root file system of its own. A chroot or a sandbox of systemd
 // does not count, since its programs are the host's.
 func InContainer(pid int) bool {
