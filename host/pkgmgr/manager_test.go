@@ -54,3 +54,20 @@ func TestQuoteCause_PrefersLoaderError(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestQuoteCause_NamesProblemsOfRPM(t *testing.T) {
+	for _, problem := range []string{
+		"util-linux is needed by theseus-1:1.8.0-1.x86_64",
+		"a conflicts with (installed) b-1-1.noarch",
+		"a is obsoleted by (installed) b-1-1.noarch",
+		"file /usr/bin/a from install of a-2-1.noarch conflicts with file from package b-1-1.noarch",
+		"package a-3-1.noarch (which is newer than a-2-1.noarch) is already installed",
+		"package a-2-1.aarch64 is intended for a different architecture",
+		"package a-2-1.noarch does not verify: no signature",
+		"installing package a-2-1.noarch needs 12MB more space on the /usr filesystem",
+	} {
+		if got := QuoteCause("error: Failed dependencies:\n\t" + problem + "\n"); !strings.Contains(got, problem) {
+			t.Errorf("got %q, want %q in it", got, problem)
+		}
+	}
+}

@@ -54,10 +54,11 @@ func RunIn(ctx context.Context, dir, program string, args ...string) (string, er
 	return string(out), err
 }
 
-// cause matches the lines in which apt, dpkg and dnf say what is wrong.
+// cause matches the lines in which apt, dpkg, dnf and rpm say what is wrong.
 var cause = lazyregexp.New(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
 	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
 	`.*(No space left on device|Disk quota exceeded|Read-only file system)|` +
+	`\t.* (is needed by|conflicts with|is obsoleted by|is already installed|is intended for|does not verify|needs .* on the)|` +
 	`Public key for |However, you do not have any GPG|[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
 var (
