@@ -24,7 +24,7 @@ apt-get install --quiet --yes --download-only --no-install-recommends -o Dir::St
 
 // systemdForRPM tells rpm's database of the programs that dpkg has installed.
 const systemdForRPM = `mkdir -p /etc/rpm; echo '%_dbpath /var/lib/rpm' > /etc/rpm/macros
-printf '%s\n' 'Name: systemd' 'Version: 1' 'Release: 1' 'Summary: s' 'License: none' 'Provides: /bin/sh' '%description' '%files' > /tmp/spec
+printf '%s\n' 'Name: systemd' 'Version: 1' 'Release: 1' 'Summary: s' 'License: none' 'Provides: /bin/sh util-linux' '%description' '%files' > /tmp/spec
 rpmbuild --quiet -bb --define '_rpmdir /tmp/rpms' /tmp/spec; rpm --install /tmp/rpms/*/*.rpm
 `
 

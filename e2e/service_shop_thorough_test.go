@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -53,7 +54,7 @@ func TestShop_AllPhases(t *testing.T) {
 		file := l.build("2.0.0", "2.0.0", "")
 		l.onEach("echo PGPASSWORD=outdated >> /etc/shop.env")
 		failed := l.underWriters(func() {
-			wantWords(l.t, l.theseus(6, shopUpgrade+file), "password authentication failed")
+			wantWords(l.t, l.failsChecks(file), "password authentication failed")
 		})
 		if failed > 0 {
 			l.t.Errorf("%d requests failed", failed)
@@ -75,6 +76,22 @@ func TestShop_AllPhases(t *testing.T) {
 		l.wantOrders()
 		l.wantCount("shop_order WHERE cents IS DISTINCT FROM 250", "0")
 	})
+}
+
+// failsChecks ships a package whose checks fail, and returns the output. The start is refused if they answer within
+// its limit. On a busy machine they do not, and the run fails before it changes a host.
+func (l shopLab) failsChecks(file string) string {
+	cmd := l.CLI(testContext(l.t), l.Hosts[0], l.password, strings.Fields(shopUpgrade+file+" -o table")...)
+	out, err := cmd.CombinedOutput()
+	want := 6
+	if strings.Contains(string(out), "started by admin") {
+		want = 1
+		wantWords(l.t, string(out), "nothing was changed")
+	}
+	if cmd.ProcessState.ExitCode() != want {
+		l.t.Fatalf("the command ended with %v, want the exit code %d:\n%s", err, want, out)
+	}
+	return string(out)
 }
 
 // rolls ships a release, and checks that no client notices it.
