@@ -2,10 +2,12 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 )
 
 // This file installs the Debian systems that hosts boot. Raise the number in a system's name whenever its files change.
@@ -125,6 +127,11 @@ func (b *Builder) keptRoot(name string, install func(root string) error) (string
 	}
 	kept := filepath.Join(b.root, ".build", name+OnDebian("", "-trixie"))
 	_, err := b.Once(name, func(string) error {
+		lock, err := lockRoot(kept)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
 		if _, err := os.Stat(kept); err == nil {
 			return nil
 		}
@@ -154,4 +161,19 @@ func runInRoot(ctx context.Context, root, script string) error {
 	_, err := Output(ctx, "/", []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}, "unshare", "--net", "--pid", "--mount", "--fork",
 		"--kill-child", "chroot", root, "bash", "-ec", "mount -t proc proc /proc\n"+script)
 	return err
+}
+
+// lockRoot waits until no other process installs that root, and keeps others from it until the file is closed.
+func lockRoot(kept string) (*os.File, error) {
+	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
+		return nil, err
+	}
+	lock, err := os.Create(kept + ".lock")
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
 }
