@@ -11,7 +11,7 @@ migrations:
     phase: migrate
     check: none
     run: |
-      echo began >>/run/journal; echo "password $DB_PASSWORD $UNIT_TOKEN"; setsid sleep 7777 &
+      echo began >>/run/journal; echo "password $DB_PASSWORD $UNIT_TOKEN"; setsid --fork sleep 7777
       until [ -e /run/go ]; do sleep 0.01; done
 `
 
