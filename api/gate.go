@@ -127,7 +127,7 @@ func (a *API) unambiguous(next rest.Handler) rest.Handler {
 		if err != nil {
 			return 0, nil, err
 		}
-		if err := target.CheckUnique(target.Name(r.Context()), p.Runs()); err != nil {
+		if err := target.CheckUnique(target.Name(r.Context()), p.Runs); err != nil {
 			return 0, nil, err
 		}
 		return next(h, r)

@@ -85,14 +85,14 @@ func (a *API) currentLines(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	p = p.Targeted(target.With(r.Context(), name))
-	if p.Upgrade == nil {
+	p, up := p.Targeted(target.With(r.Context(), name))
+	if up == nil {
 		return 0, nil, report.RefuseAbsent(p)
 	}
-	if name != "" && !target.Names(name, p.Upgrade) {
+	if name != "" && !target.Names(name, up) {
 		return 0, nil, model.Problemf(model.NotFound, "the run %s is not on record: the history has the transcripts of ended runs", name)
 	}
-	return http.StatusOK, report.Lines(p.Upgrade, slices.Collect(maps.Values(p.Members))), nil
+	return http.StatusOK, report.Lines(up, slices.Collect(maps.Values(p.Members))), nil
 }
 
 func (a *API) getReceipt(_ http.Header, r *http.Request) (int, any, error) {

@@ -17,10 +17,11 @@ func (a *API) stagedPackage(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if p.Upgrade == nil {
+	up := p.Default()
+	if up == nil {
 		return 0, nil, report.RefuseAbsent(p)
 	}
-	pkg, err := a.Keys.Describe(r.Context(), p.Upgrade.Archive)
+	pkg, err := a.Keys.Describe(r.Context(), up.Archive)
 	return http.StatusOK, pkg, err
 }
 

@@ -16,8 +16,8 @@ import (
 // quiet passes every check that the records allow.
 type quiet struct{}
 
-func (quiet) Obstacles(_ context.Context, p ledger.Picture, o control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
-	options, found := control.CheckAgainstRecords(p, nil, o)
+func (quiet) Obstacles(_ context.Context, p ledger.Picture, up *model.Upgrade, o control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
+	options, found := control.CheckAgainstRecords(p, up, nil, o)
 	return options, found, nil
 }
 

@@ -30,8 +30,9 @@ func recordEnding(t *testing.T, name, data string, e ending) {
 	s := must[*store.Store](t)(store.Open(data, store.Options{}))
 	p := must[ledger.Picture](t)(fsm.Read(s, ledger.Read))
 	defer func() { check(t, s.Close()) }()
-	newest := slices.MaxFunc(p.Runs(), func(a, b *model.Upgrade) int { return strings.Compare(a.Started, b.Started) })
-	e.Picture = p.For(newest)
+	newest := slices.MaxFunc(p.Runs, func(a, b *model.Upgrade) int { return strings.Compare(a.Started, b.Started) })
+	p.Runs = slices.Insert(p.Beside(newest), 0, newest)
+	e.Picture = p
 	e.Picture.LeftOut = must[model.LeftOutReasons](t)(fsm.Read(s, func(v *fsm.View) (model.LeftOutReasons, error) {
 		return ledger.ReadLeftOut(v, newest)
 	}))

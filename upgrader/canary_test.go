@@ -64,7 +64,7 @@ func TestCanary_FindingsAndErrors(t *testing.T) {
 			c.setShapes("n1", "sha256:newer", known)
 			c.setShapes("n2", "sha256:old", known)
 			one.before(c)
-			found, _, err := c.members["n2"].up.Daemon.Canary.Works(t.Context(), c.look("n2"), "n1")
+			found, _, err := c.members["n2"].up.Daemon.Canary.Works(t.Context(), c.look("n2"), c.look("n2").Default(), "n1")
 			if (err != nil) != (one.fail != "") || err != nil && !strings.Contains(err.Error(), one.fail) {
 				t.Errorf("failed with %v", err)
 			}
@@ -83,7 +83,7 @@ func (c *fleet) writeOtherCanary(nonce string) {
 func TestCanary_PassesWithOneToThreeMembers(t *testing.T) {
 	for _, ids := range [][]string{{"n1"}, {"n1", "n2"}, {"n1", "n2", "n3"}} {
 		c := newFleet(t, "", ids...)
-		if found, _, err := c.members[slices.Max(ids)].up.Daemon.Canary.Works(t.Context(), c.look("n1"), "n1"); err != nil || len(found) > 0 {
+		if found, _, err := c.members[slices.Max(ids)].up.Daemon.Canary.Works(t.Context(), c.look("n1"), c.look("n1").Default(), "n1"); err != nil || len(found) > 0 {
 			t.Errorf("members %v: found %q, %v", ids, found, err)
 		}
 	}
@@ -92,7 +92,7 @@ func TestCanary_PassesWithOneToThreeMembers(t *testing.T) {
 // The old and the new leader may both finish the canary test. It is recorded once.
 func TestCanary_RecordedOnce(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
-	plan := c.look("n1").Upgrade.Members
+	plan := c.look("n1").Default().Members
 	for i := range plan {
 		plan[i].Image = "sha256:new" // skips the slow rollback test
 	}
@@ -100,11 +100,11 @@ func TestCanary_RecordedOnce(t *testing.T) {
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	before := c.look("n1")
 	for _, leader := range []string{"n1", "n2"} {
-		if err := c.members[leader].up.Daemon.Canary.Prove(t.Context(), before, "n1"); err != nil {
+		if err := c.members[leader].up.Daemon.Canary.Prove(t.Context(), before, before.Default(), "n1"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	up := c.look("n1").Upgrade
+	up := c.look("n1").Default()
 	if got := strings.Count(strings.Join(up.Transcript, "\n"), "name-of-n1: canary passed"); up.Proof == nil || got != 1 {
 		t.Errorf("recorded %d times: %q", got, up.Transcript)
 	}

@@ -32,8 +32,8 @@ func (c jobChecks) Try(ctx context.Context, up *model.Upgrade) preflight.TrialRe
 
 func (c jobChecks) TrialLimit() time.Duration { return c.Daemon.Trials.Limit() }
 
-func (c jobChecks) Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
-	return c.agent.Executor.Findings(ctx, p, o)
+func (c jobChecks) Findings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
+	return c.agent.Executor.Findings(ctx, p, up, o)
 }
 
 // unpack extracts this member's part of a package, and returns the reasons for a failure.

@@ -33,7 +33,7 @@ func (c *cleaner) Clean(ctx context.Context, p ledger.Picture) (acted bool, err 
 	for _, chore := range []func(context.Context, ledger.Picture) error{
 		c.disarm, c.Sweep, c.uploads.Sweep, c.Releases.KeepRunning, c.Candidate.KeepCopy, c.root.Keep, c.matchCLI,
 	} {
-		if err := chore(ctx, p.Daemon()); err != nil {
+		if err := chore(ctx, p); err != nil {
 			return false, err
 		}
 	}

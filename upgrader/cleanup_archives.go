@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -20,13 +19,13 @@ const trailing = 64
 // longer refers to. It does nothing during a data migration or while members restart, because each member
 // would otherwise compact at startup and delay the others.
 func (c *cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	if migrating(p) || restarting(p.Upgrade) && !fsm.Keyed(p.Cluster.Level, p.Upgrade) {
+	if migrating(p) || restarting(p.Staged()) {
 		return false, nil
 	}
-	if p.Upgrade != nil && c.compacted != p.Upgrade.ID && !slices.ContainsFunc(p.Runs(), restarting) {
+	if up := p.Default(); up != nil && c.compacted != up.ID && !slices.ContainsFunc(p.Runs, restarting) {
 		err := c.Cluster.Compact(ctx, trailing)
 		if err == nil {
-			c.compacted = p.Upgrade.ID
+			c.compacted = up.ID
 		}
 		return true, err
 	}
@@ -40,7 +39,8 @@ func restarting(up *model.Upgrade) bool {
 
 // migrating reports whether a data migration is in progress.
 func migrating(p ledger.Picture) bool {
-	return p.Job != nil && p.Job.State != model.JobFailed && p.Job.Migration.Phase != model.Task
+	j := p.JobOf(p.OrRelease(p.Default()))
+	return j != nil && j.State != model.JobFailed && j.Migration.Phase != model.Task
 }
 
 func (c *cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, error) {
@@ -68,7 +68,7 @@ func (c *cleaner) inUse(p ledger.Picture, digest string) bool {
 	return c.uploads.Holds(digest) ||
 		slices.ContainsFunc(p.Parked, func(up model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Staging != nil && p.Staging.Archive.Digest == digest ||
-		slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return up.Archive.Digest == digest }) ||
+		slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Release != nil && p.Release.Archive.Digest == digest && rollout.Owes(p.Release)
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/node/nodetest"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 	"github.com/theseusd/theseus/upgrader/self"
 	"github.com/theseusd/theseus/upgrader/self/binary"
 	"github.com/theseusd/theseus/upgrader/stage"
@@ -31,14 +32,14 @@ func TestPreviousPackage_KeptWhileMigrationMayRun(t *testing.T) {
 	} {
 		c := &cleaner{uploads: new(stage.Receiver)}
 		p := ledger.Picture{
-			Upgrade: &model.Upgrade{ID: "next", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "next"}},
+			Runs: []*model.Upgrade{{ID: "next", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "next"}}},
 			Release: &model.Upgrade{ID: "last", Phase: model.PhaseFinished, Completed: one.completed, Migrated: one.migrated,
 				Archive: model.Archive{Digest: "last", Migrations: one.brings}},
 		}
 		if got := c.inUse(p, "last"); got != one.stays {
 			t.Errorf("%s: its archive stays: %t", name, got)
 		}
-		if p.ByID("last") != p.Release || p.ByID("next") != p.Upgrade || p.ByID("other") != nil {
+		if p.ByID("last") != p.Release || p.ByID("next") != p.Default() || p.ByID("other") != nil {
 			t.Errorf("%s: an upgrade is not found by its id", name)
 		}
 	}
@@ -69,7 +70,7 @@ func TestCleanLog_NotDuringRestarts(t *testing.T) {
 		one.up.ID = "u"
 		log := &compacts{}
 		c := cleanerOf(&node.Node{Cluster: log}, nil)
-		if acted, err := c.cleanLog(t.Context(), ledger.Picture{Upgrade: &one.up}); err != nil || acted != one.want || log.done != one.want {
+		if acted, err := c.cleanLog(t.Context(), ledger.Picture{Runs: []*model.Upgrade{&one.up}}); err != nil || acted != one.want || log.done != one.want {
 			t.Errorf("%s, with a turn: %t: compacted: %t, %v", one.up.Phase, one.up.Turn != nil, log.done, err)
 		}
 	}
@@ -77,7 +78,8 @@ func TestCleanLog_NotDuringRestarts(t *testing.T) {
 
 func TestMigrating_TrueOnlyDuringDataMigration(t *testing.T) {
 	job := func(state model.JobState, phase model.MigrationPhase) ledger.Picture {
-		return ledger.Picture{Job: &model.Job{State: state, Migration: &model.JobMigration{Phase: phase}}}
+		up, j := &model.Upgrade{ID: "u"}, &model.Job{State: state, Migration: &model.JobMigration{Phase: phase}}
+		return ledger.Picture{Runs: sample.Runs(up), Jobs: sample.Jobs(up, j)}
 	}
 	for _, one := range []struct {
 		p    ledger.Picture
@@ -91,7 +93,7 @@ func TestMigrating_TrueOnlyDuringDataMigration(t *testing.T) {
 		{job(model.JobRunning, model.Task), false},
 	} {
 		if got := migrating(one.p); got != one.want {
-			t.Errorf("%+v: %t", one.p.Job, got)
+			t.Errorf("%+v: %t", one.p.JobOf(one.p.Default()), got)
 		}
 	}
 }

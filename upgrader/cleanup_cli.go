@@ -21,7 +21,7 @@ func (c *cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
 	err := c.updateCLI(ctx, p)
 	switch {
 	case err != nil || c.revertible(p):
-	case p.Upgrade == nil:
+	case p.Own() == nil:
 		err = cli.Forget()
 	default:
 		err = cli.Complete()
@@ -35,7 +35,7 @@ func (c *cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
 // revertible reports whether a rollback may still revert this member. That includes a member above the
 // cluster version whose upgrade was unstaged.
 func (c *cleaner) revertible(p ledger.Picture) bool {
-	up := p.Upgrade
+	up := p.Own()
 	if up == nil || up.Completed {
 		return p.Above(c.Self)
 	}
@@ -43,7 +43,7 @@ func (c *cleaner) revertible(p ledger.Picture) bool {
 }
 
 func (c *cleaner) updateCLI(ctx context.Context, p ledger.Picture) error {
-	up := p.Record()
+	up := p.OwnOrRelease()
 	if up == nil || up.TurnOf(c.Self.ID) != nil {
 		return nil // the turn may still end in a revert
 	}

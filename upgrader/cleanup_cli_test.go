@@ -28,26 +28,28 @@ func TestMatchCLI_Rollback(t *testing.T) {
 		change func(c *cleaner, p *ledger.Picture)
 		want   string
 	}{
-		{"it runs the target", func(c *cleaner, p *ledger.Picture) { c.Self.Image = p.Upgrade.Archive.Images[c.Self.Platform] }, fresh},
+		{"it runs the target", func(c *cleaner, p *ledger.Picture) { c.Self.Image = p.Default().Archive.Images[c.Self.Platform] }, fresh},
 		{"reverted", func(*cleaner, *ledger.Picture) {}, old},
 		{"reverted, its turn is not over", func(c *cleaner, p *ledger.Picture) {
-			p.Upgrade = sample.Turn(p.Upgrade, c.Self.ID, model.StepProbation)
+			p.Runs = []*model.Upgrade{sample.Turn(p.Default(), c.Self.ID, model.StepProbation)}
 		}, fresh},
-		{"another member's turn", func(_ *cleaner, p *ledger.Picture) { p.Upgrade = sample.Turn(p.Upgrade, "n2", model.StepProbation) }, old},
-		{"another upgrade is staged", func(_ *cleaner, p *ledger.Picture) { p.Upgrade.ID = "u2" }, fresh},
-		{"nothing is staged", func(_ *cleaner, p *ledger.Picture) { p.Upgrade = nil }, fresh},
+		{"another member's turn", func(_ *cleaner, p *ledger.Picture) {
+			p.Runs = []*model.Upgrade{sample.Turn(p.Default(), "n2", model.StepProbation)}
+		}, old},
+		{"another upgrade is staged", func(_ *cleaner, p *ledger.Picture) { p.Default().ID = "u2" }, fresh},
+		{"nothing is staged", func(_ *cleaner, p *ledger.Picture) { p.Runs = nil }, fresh},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "theseus")
 			if err := os.WriteFile(path, []byte(old), 0o755); err != nil {
 				t.Fatal(err)
 			}
-			p := ledger.Picture{Upgrade: sample.Rollout()}
-			p.Upgrade.Archive.CLIs = map[string]string{"linux/amd64": image}
+			p := ledger.Picture{Runs: []*model.Upgrade{sample.Rollout()}}
+			p.Default().Archive.CLIs = map[string]string{"linux/amd64": image}
 			c := cleanerOf(&node.Node{Log: slog.New(slog.DiscardHandler),
 				Self: model.Member{ID: "n1", Platform: "linux/amd64", Image: "sha256:old"}}, &binary.Own{CLI: binary.NewCLI(path)})
 			open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(fresh)), nil }
-			if err := c.Own.CLI.Replace(context.Background(), image, p.Upgrade.ID, open); err != nil {
+			if err := c.Own.CLI.Replace(context.Background(), image, p.Default().ID, open); err != nil {
 				t.Fatal(err)
 			}
 			one.change(c, &p)
@@ -83,20 +85,20 @@ func TestMatchCLI_RollbackOfTwoUpgrades(t *testing.T) {
 		}
 		upgraded := func(id, cli, version string) {
 			sum := sha256.Sum256([]byte(cli))
-			p.Upgrade = sample.Rollout()
-			p.Upgrade.ID, p.Upgrade.Archive.CLIs = id, map[string]string{"linux/amd64": "sha256:" + hex.EncodeToString(sum[:])}
-			c.Self.Image, c.Self.Version = p.Upgrade.Archive.Images["linux/amd64"], version
+			p.Runs = []*model.Upgrade{sample.Rollout()}
+			p.Default().ID, p.Default().Archive.CLIs = id, map[string]string{"linux/amd64": "sha256:" + hex.EncodeToString(sum[:])}
+			c.Self.Image, c.Self.Version = p.Default().Archive.Images["linux/amd64"], version
 			open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(cli)), nil }
-			if err := c.Own.CLI.Replace(t.Context(), p.Upgrade.Archive.CLIs["linux/amd64"], id, open); err != nil {
+			if err := c.Own.CLI.Replace(t.Context(), p.Default().Archive.CLIs["linux/amd64"], id, open); err != nil {
 				t.Fatal(err)
 			}
 			match()
 		}
 		upgraded("u1", "the new CLI", "1.1.0")
-		p.Upgrade = nil
+		p.Runs = nil
 		match()
 		upgraded("u2", next, "1.2.0")
-		p.Upgrade.Member("n1").Step, p.Upgrade.Member("n1").Image = model.StepReverted, "sha256:old"
+		p.Default().Member("n1").Step, p.Default().Member("n1").Image = model.StepReverted, "sha256:old"
 		c.Self.Image, c.Self.Version = "sha256:old", "1.0.0"
 		match()
 		if raw, err := os.ReadFile(path); string(raw) != "the old CLI" {
@@ -123,7 +125,7 @@ func TestMatchCLI_KeepsPrevious(t *testing.T) {
 	if err := c.Own.CLI.Replace(t.Context(), up.Archive.CLIs["linux/amd64"], up.ID, open); err != nil {
 		t.Fatal(err)
 	}
-	p := ledger.Picture{Cluster: model.Cluster{Version: up.Archive.Version}, Upgrade: up}
+	p := ledger.Picture{Cluster: model.Cluster{Version: up.Archive.Version}, Runs: []*model.Upgrade{up}}
 	for _, want := range []int{2, 1} { // first while the upgrade is recorded, then after it is deleted
 		if err := c.matchCLI(t.Context(), p); err != nil {
 			t.Fatal(err)
@@ -131,6 +133,6 @@ func TestMatchCLI_KeepsPrevious(t *testing.T) {
 		if left, _ := os.ReadDir(filepath.Dir(path)); len(left) != want {
 			t.Errorf("files = %v, want %d", left, want)
 		}
-		p.Upgrade = nil
+		p.Runs = nil
 	}
 }

@@ -29,7 +29,7 @@ func (c *cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 
 // hasTurn reports whether this member still has the attempt's turn.
 func (c *cleaner) hasTurn(p ledger.Picture, a binary.Attempt) bool {
-	up := p.Record()
+	up := p.OwnOrRelease()
 	return up != nil && up.ID == a.Upgrade && up.TurnOf(c.Self.ID) != nil && up.TurnOf(c.Self.ID).Attempt == a.Number
 }
 
@@ -38,22 +38,23 @@ func (c *cleaner) hasTurn(p ledger.Picture, a binary.Attempt) bool {
 func (c *cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 	var keep []string
 	now := "swept"
-	if up := p.Record(); up != nil {
+	if up := p.OwnOrRelease(); up != nil {
 		now += " " + up.ID
 		keep = append(keep, c.Own.Next(up.Archive.Images[c.Self.Platform]))
 	}
-	if p.Upgrade != nil {
+	own := p.Own()
+	if own != nil {
 		now += " with its previous binary"
 		keep = append(keep, c.Own.Previous())
-		if row := p.Upgrade.Member(c.Self.ID); row != nil {
+		if row := own.Member(c.Self.ID); row != nil {
 			keep = append(keep, c.Own.Next(row.Image)) // prepared for a rollback
 		}
 	}
-	if p.Staging != nil {
-		now += " " + p.Staging.ID
-		keep = append(keep, c.Own.Next(p.Staging.Archive.Images[c.Self.Platform]))
+	if s := p.OwnStaging(); s != nil {
+		now += " " + s.ID
+		keep = append(keep, c.Own.Next(s.Archive.Images[c.Self.Platform]))
 	}
-	above := p.Upgrade == nil && p.Above(c.Self)
+	above := own == nil && p.Above(c.Self)
 	if above {
 		now += " above " + p.Cluster.Version
 	}

@@ -30,7 +30,7 @@ func draining(t *testing.T, o model.Options, ids ...string) (c *fleet, process *
 	for _, m := range c.members {
 		m.answers[peer.PathHealth] = func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil }
 	}
-	plan := c.look("n1").Upgrade.Members
+	plan := c.look("n1").Default().Members
 	ref := fsm.TurnRef{ID: stagedID, Member: "n1", Attempt: 1}
 	c.done(fsm.OpUpgradeRun, fsm.UpgradeStart{ID: stagedID, Options: o, Members: plan})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
@@ -47,25 +47,25 @@ func TestDrain_WaitsForQuorum(t *testing.T) {
 	c.members["n2"].down = true
 	process.lame = true // an earlier call entered lame-duck mode
 
-	err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"))
+	err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"), c.look("n1").Default())
 
 	if want := "while name-of-n1 restarts, 1 of 3 voters would be left, and a quorum is 2: name-of-n2 is down"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q", err, want)
 	}
-	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepDraining || process.lame {
+	if step := c.look("n1").Default().Member("n1").Step; step != model.StepDraining || process.lame {
 		t.Errorf("step %s, lame duck: %t", step, process.lame)
 	}
-	if got := c.look("n3").Upgrade.Wait.Why; !strings.Contains(got, "name-of-n1 waits before it restarts: while") {
+	if got := c.look("n3").Default().Wait.Why; !strings.Contains(got, "name-of-n1 waits before it restarts: while") {
 		t.Errorf("recorded obstacle: %q", got)
 	}
 	c.members["n2"].down = false
-	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
+	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"), c.look("n1").Default()); err != nil {
 		t.Fatal(err)
 	}
-	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepLeaving || !process.lame {
+	if step := c.look("n1").Default().Member("n1").Step; step != model.StepLeaving || !process.lame {
 		t.Errorf("step %s, lame duck: %t", step, process.lame)
 	}
-	if got := c.look("n3").Upgrade.Wait.Why; got != "" {
+	if got := c.look("n3").Default().Wait.Why; got != "" {
 		t.Errorf("the obstacle %q was not cleared", got)
 	}
 }
@@ -82,10 +82,10 @@ func TestDrain_AllowedWithOneVoterDown(t *testing.T) {
 	} {
 		c, _ := draining(t, one.options, one.ids...)
 		c.members["n2"].down = true
-		if err := c.members["n1"].up.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
+		if err := c.members["n1"].up.Daemon.Turn.Drain(t.Context(), c.look("n1"), c.look("n1").Default()); err != nil {
 			t.Errorf("%s: %v", one.name, err)
 		}
-		if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepLeaving {
+		if step := c.look("n1").Default().Member("n1").Step; step != model.StepLeaving {
 			t.Errorf("%s: step %s", one.name, step)
 		}
 	}

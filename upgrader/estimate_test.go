@@ -63,7 +63,7 @@ func (c *fleet) storePackage(id string, archive []byte) (digest string, size int
 
 // migrationFindings returns the findings about the staged upgrade's migrations.
 func (c *fleet) migrationFindings(o model.Options) []model.Finding {
-	return c.members["n1"].up.Checker.Migrations(c.t.Context(), c.look("n1"), o)
+	return c.members["n1"].up.Checker.Migrations(c.t.Context(), c.look("n1"), c.look("n1").Default(), o)
 }
 
 const estimatingScript = "#!/bin/sh\n[ $1 = estimate ] && [ \"$THESEUS_FROM-$THESEUS_TO\" = -1.1.0 ] && echo estimate 90000 900\n"
@@ -141,7 +141,7 @@ func TestEstimate_Timeout(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.stageMigrations(map[string]string{sample.Form: "#!/bin/sh\nexec sleep 600\n", sample.Index: estimatingScript})
 	u := c.members["n1"].up
-	question, err := json.Marshal(control.EstimateQuestion{Question: ledger.Ask(u.Store, c.look("n1").Upgrade), Within: 50 * time.Millisecond})
+	question, err := json.Marshal(control.EstimateQuestion{Question: ledger.Ask(u.Store, c.look("n1").Default()), Within: 50 * time.Millisecond})
 	c.do(err)
 	answer, err := c.members["n1"].answers["/upgrade/estimate"](t.Context(), question)
 	c.do(err)

@@ -62,10 +62,10 @@ func TestHooks_RunOncePerTurn(t *testing.T) {
 	turn := "PATH=" + os.Getenv("PATH") + " THESEUS_FROM=1.0.0 THESEUS_HOOK=%s THESEUS_MEMBER=name-of-n1 THESEUS_TO=1.1.0"
 	u.Daemon.Hooks.Self.Name, u.Daemon.Hooks.Self.Version = "name-of-n1", "1.0.0"
 
-	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
+	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"), c.look("n1").Default()); err != nil {
 		t.Fatal(err)
 	}
-	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepDraining || process.lame {
+	if step := c.look("n1").Default().Member("n1").Step; step != model.StepDraining || process.lame {
 		t.Errorf("after the drain hook: step %s, lame duck: %t", step, process.lame)
 	}
 	if acted, err := u.Daemon.Hooks.AfterTurn(t.Context(), c.look("n1")); acted || err != nil {
@@ -74,7 +74,7 @@ func TestHooks_RunOncePerTurn(t *testing.T) {
 	if err := checkHealth(t, u); err != nil {
 		t.Errorf("unhealthy during the drain: %v", err)
 	}
-	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
+	if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"), c.look("n1").Default()); err != nil {
 		t.Fatal(err)
 	}
 	endTurn(c, model.StepDone, model.StepLeaving, model.StepProbation)
@@ -136,14 +136,14 @@ func TestDrainHook_Failure(t *testing.T) {
 			c.done(fsm.OpTurnClaim, fsm.TurnClaim{ID: stagedID, Member: "n1", Attempt: attempt})
 			c.done(fsm.OpTurnStep, fsm.TurnStep{ID: stagedID, Member: "n1", Attempt: attempt, From: model.StepClaimed, To: model.StepDraining})
 		}
-		if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1")); err != nil {
+		if err := u.Daemon.Turn.Drain(t.Context(), c.look("n1"), c.look("n1").Default()); err != nil {
 			t.Fatal(err)
 		}
 		want := model.StepWaiting
 		if attempt == rollout.Attempts {
 			want = model.StepFailed
 		}
-		row := c.look("n1").Upgrade.Member("n1")
+		row := c.look("n1").Default().Member("n1")
 		reason := "drain hook " + u.Daemon.Hooks.Drain + ": exit status 3: the balancer says no"
 		if row.Step != want || row.Reason != reason || process.lame {
 			t.Errorf("attempt %d: step %s, reason %q, lame duck: %t", attempt, row.Step, row.Reason, process.lame)
@@ -165,7 +165,7 @@ func TestPostHook_FailureIsOnlyLogged(t *testing.T) {
 	u := c.members["n1"].up
 	u.Daemon.Hooks.HookPaths = self.HookPaths{Post: script(t, `echo no >&2; exit 1`)}
 	for range 2 {
-		if _, err := u.Daemon.Hooks.BeforeDrain(t.Context(), c.look("n1").Upgrade); err != nil {
+		if _, err := u.Daemon.Hooks.BeforeDrain(t.Context(), c.look("n1").Default()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -175,7 +175,7 @@ func TestPostHook_FailureIsOnlyLogged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	up := c.look("n1").Upgrade
+	up := c.look("n1").Default()
 	got := lists.Without(up.Transcript, func(l string) bool { return !strings.Contains(l, "post hook") })
 	if len(got) != 1 || !strings.Contains(got[0], ": exit status 1: no") || up.Member("n1").Step != model.StepDone {
 		t.Errorf("step %s, transcript %q", up.Member("n1").Step, got)

@@ -53,15 +53,15 @@ func (u *Upgrader) duties() []duty {
 // startDue starts the first run whose scheduled start is due.
 func (u *Upgrader) startDue(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	timed := func(up *model.Upgrade) bool { return up.Schedule != nil || up.Options.Window != "" }
-	if !u.Cluster.Leading() || !slices.ContainsFunc(p.Runs(), timed) {
+	if !u.Cluster.Leading() || !slices.ContainsFunc(p.Runs, timed) {
 		return false, nil
 	}
 	p, err = u.Look() // the starter needs the transcript, so that it writes each note once
 	if err != nil {
 		return false, err
 	}
-	for _, up := range p.Runs() {
-		if acted, err := u.starter.StartDue(ctx, p.For(up)); acted || err != nil {
+	for _, up := range p.Runs {
+		if acted, err := u.starter.StartDue(ctx, p, up); acted || err != nil {
 			return acted, err
 		}
 	}
@@ -116,7 +116,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		return false, retryDelay // not in a cluster yet
 	}
 	if u.Store.Fault() != nil {
-		u.troubles.note(ctx, "continue after the store has stopped", u.Daemon.Follower.GoOn(ctx, p.Daemon()))
+		u.troubles.note(ctx, "continue after the store has stopped", u.Daemon.Follower.GoOn(ctx, p))
 		return false, recoveryInterval
 	}
 	if err != nil {
@@ -125,8 +125,9 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
 	if u.Cluster.Leading() {
-		ids := favored(p.Record())
-		for _, up := range p.Others {
+		first := p.OrRelease(p.Default())
+		ids := favored(first)
+		for _, up := range p.Beside(first) {
 			ids = append(ids, favored(up)...)
 		}
 		u.Cluster.Favor(ids)
@@ -134,7 +135,8 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 	u.agent.Executor.Tend(p)
 	u.migrator.Heed(p)
 	u.pruner.Heed(p)
-	u.prober.Heed(p.Daemon(), p.Record() == nil || rollout.InWindow(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
+	own := p.OwnOrRelease()
+	u.prober.Heed(p, own == nil || mayProceed(p, own))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)
 		acted, err := d.do(ctx, p)
@@ -155,11 +157,16 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 	return false, u.driver.Nap(p)
 }
 
+// mayProceed reports whether neither its window, nor a blackout or an alert, holds a run back.
+func mayProceed(p ledger.Picture, up *model.Upgrade) bool {
+	return rollout.InWindow(up.Options, time.Now()) && !p.Held(up, time.Now())
+}
+
 // isIdle reports whether no upgrade depends on the passing of time. The loop can then wait for the record to
 // change, since every start changes it.
 func isIdle(p ledger.Picture) bool {
-	open := func(up *model.Upgrade) bool { return up != nil && (!up.Completed || up.Turn != nil) }
-	return p.Staging == nil && !slices.ContainsFunc(append(p.Runs(), p.Release), open)
+	open := func(up *model.Upgrade) bool { return !up.Completed || up.Turn != nil }
+	return p.Staging == nil && !slices.ContainsFunc(p.RunsAndRelease(), open)
 }
 
 // report updates this member's record if it is out of date.

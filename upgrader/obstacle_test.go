@@ -286,14 +286,14 @@ func checkThenStart(t fataler, u *Upgrader, body []byte) (outcome string) {
 	switch {
 	case err != nil:
 		t.Fatal(err)
-	case before.Upgrade.Phase.Status() == "working":
+	case before.Default().Phase.Status() == "working":
 		return "under way"
-	case after.Upgrade.Phase == model.PhaseChecking && after.Upgrade.Runs == before.Upgrade.Runs+1:
+	case after.Default().Phase == model.PhaseChecking && after.Default().Runs == before.Default().Runs+1:
 		return "started"
-	case after.Upgrade.Schedule != nil:
+	case after.Default().Schedule != nil:
 		return "scheduled"
 	}
-	t.Fatalf("%s: the start was accepted but had no effect: %+v", body, after.Upgrade)
+	t.Fatalf("%s: the start was accepted but had no effect: %+v", body, after.Default())
 	return ""
 }
 

@@ -18,7 +18,7 @@ import (
 func unstagedAfterTheFirst(t *testing.T, kept string) *fleet {
 	t.Helper()
 	c := newFleet(t, kept, "n1", "n2")
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Default().Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	c.done(fsm.OpTurnGrant, fsm.TurnRef{ID: stagedID, Member: "n1", Attempt: 1})
 	c.done(fsm.OpTurnClaim, fsm.TurnClaim{ID: stagedID, Member: "n1", Attempt: 1, Boot: "b"})
@@ -49,7 +49,7 @@ func (c *fleet) staged(version, image string) *model.Upgrade {
 	a := model.Archive{Digest: "cd", Version: version, Images: map[string]string{platform(): image}}
 	c.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "next", Archive: a}})
 	c.commitStaging("next")
-	return c.look("n1").Upgrade
+	return c.look("n1").Default()
 }
 
 func executable(t *testing.T) string {
@@ -83,11 +83,11 @@ func TestRollbackBinary_SurvivesUnstage(t *testing.T) {
 	}
 	up.Phase, up.Rollback = model.PhaseFinished, "admin"
 	c.runs("n2", "1.1.0", "sha256:new")
-	back, _ := rollout.TurnBack(rollout.Look(up, u.driver.See(c.look("n1")))).Body.(fsm.UpgradeRevert)
+	back, _ := rollout.TurnBack(rollout.Look(up, u.driver.See(c.look("n1"), c.look("n1").Default()))).Body.(fsm.UpgradeRevert)
 	if strings.Join(back.Going, " ") != "n1 n2" {
 		t.Errorf("a rollback reverts %q", back.Going)
 	}
-	if why := report.BoundText(c.look("n1")); why != "" || !keeps() {
+	if why := report.BoundText(c.look("n1"), c.look("n1").Default()); why != "" || !keeps() {
 		t.Errorf("it cannot be rolled back: %s", why)
 	}
 	c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "next"})
@@ -110,11 +110,11 @@ func TestRollbackBinary_KeptAcrossIntermediateVersion(t *testing.T) {
 	up := c.staged("1.1.2", "sha256:later")
 	up.Turn = &model.Turn{Member: "n1", Attempt: 1}
 	p := c.look("n1")
-	p.Upgrade = up
+	p.Runs = []*model.Upgrade{up}
 	if err := os.WriteFile(u.Daemon.Own.Path, []byte("1.1.0"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := u.Daemon.Turn.Arm(t.Context(), p.Upgrade); !errors.Is(err, fsm.ErrConflict) { // the turn is not on record
+	if err := u.Daemon.Turn.Arm(t.Context(), p.Default()); !errors.Is(err, fsm.ErrConflict) { // the turn is not on record
 		t.Errorf("arm: %v", err)
 	}
 	if err := os.Remove(u.Daemon.Own.Previous()); err != nil { // as the next swap does
@@ -138,19 +138,19 @@ func TestRollback_MemberOnLaterVersion(t *testing.T) {
 	const why = "name-of-n1 already ran a later version than 1.0.0"
 	p := c.look("n1")
 	soaks := model.Options{Soak: control.DefaultSoak}
-	if note := control.FirstNote(p, soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
+	if note := control.FirstNote(p, p.Default(), soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
 		t.Errorf("start note: %s", note)
 	}
-	if found := control.NoWayBack(p); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
+	if found := control.NoWayBack(p, p.Default()); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
 		t.Errorf("a check finds %+v", found)
 	}
-	if found := control.IneffectiveOptions(p, model.Options{OnFailure: model.OnFailureRollback}); len(found) != 1 {
+	if found := control.IneffectiveOptions(p, p.Default(), model.Options{OnFailure: model.OnFailureRollback}); len(found) != 1 {
 		t.Errorf("with a rollback on failure it finds %+v", found)
 	}
-	c.done(fsm.OpUpgradeBegin, fsm.UpgradeStart{ID: "next", Options: soaks, Members: control.Rows(p, p.Upgrade, nil)})
+	c.done(fsm.OpUpgradeBegin, fsm.UpgradeStart{ID: "next", Options: soaks, Members: control.Rows(p, p.Default(), nil)})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "next", From: model.PhaseChecking, To: model.PhaseFinished})
 	c.runs("n2", "1.1.0", "sha256:new")
-	if w := report.Waiting(c.look("n1")); !strings.Contains(w.What, "it cannot be rolled back: "+why) || strings.Contains(strings.Join(w.Choices, " "), "rollback") {
+	if w := report.Waiting(c.look("n1"), c.look("n1").Default()); !strings.Contains(w.What, "it cannot be rolled back: "+why) || strings.Contains(strings.Join(w.Choices, " "), "rollback") {
 		t.Errorf("Waiting = %+v", w)
 	}
 	if err := c.members["n1"].up.Control.Rollback(t.Context(), "admin"); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "ha remove name-of-n1") {
@@ -183,7 +183,7 @@ func TestHistory_AttemptsPerRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.done(t, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Members: control.Rows(p, p.Upgrade, nil)})
+	l.done(t, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Members: control.Rows(p, p.Default(), nil)})
 	l.done(t, fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u", From: model.PhaseChecking, To: model.PhaseRolling})
 	l.done(t, fsm.OpTurnGrant, fsm.TurnRef{ID: "u", Member: "n1", Attempt: 2})
 	l.done(t, fsm.OpTurnClaim, fsm.TurnClaim{ID: "u", Member: "n1", Attempt: 2, Boot: "b"})
@@ -198,7 +198,7 @@ func TestHistory_AttemptsPerRun(t *testing.T) {
 // versions.
 func TestRollback_PreviousBinaryLost(t *testing.T) {
 	c := newFleet(t, executable(t), "n1", "n2")
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Options: model.Options{Hold: true}, Members: c.look("n1").Upgrade.Members})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Options: model.Options{Hold: true}, Members: c.look("n1").Default().Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseFinished})
 	u := c.members["n2"].up
 	reports := func() bool {

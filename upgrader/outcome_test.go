@@ -17,7 +17,7 @@ func TestFinalState_AfterCatchUp(t *testing.T) {
 		u.Phase, u.Final, u.Member("n3").Step = model.PhaseFinished, "every member but n3 runs 1.1.0", model.StepExcluded
 	})
 	for _, want := range []string{"every member but n3 runs 1.1.0", "every member runs 1.1.0"} {
-		now := report.Profile(ledger.Picture{Upgrade: up, Members: sample.Members()}).Params["final-state"]
+		now := report.Profile(ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Members()}, up).Params["final-state"]
 		if before := report.Summary(*up, sample.Members()).Final; now != want || before != want {
 			t.Errorf("%q, in the history %q, want %q", now, before, want)
 		}
@@ -29,8 +29,8 @@ func TestFinalState_AfterCatchUp(t *testing.T) {
 func (l *soloCluster) params(t *testing.T, u *Upgrader) (now map[string]any, before report.PastUpgrade) {
 	t.Helper()
 	p, err := u.Look()
-	if err == nil && p.Upgrade != nil {
-		now = report.Profile(p).Params
+	if err == nil && p.Default() != nil {
+		now = report.Profile(p, p.Default()).Params
 	}
 	if err == nil {
 		err = u.Store.View(func(v *fsm.View) error {

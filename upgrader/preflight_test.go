@@ -24,7 +24,7 @@ func (c *fleet) briefFindings(o model.Options, change func(*ledger.Picture)) (sh
 	c.t.Helper()
 	p := c.look("n1")
 	change(&p)
-	found, err := c.members["n1"].up.Checker.Members(c.t.Context(), p, o)
+	found, err := c.members["n1"].up.Checker.Members(c.t.Context(), p, p.Default(), o)
 	c.do(err)
 	for _, f := range found {
 		if f.Name != preflight.ClockSync && f.Name != preflight.DiskLatency {
@@ -37,7 +37,7 @@ func (c *fleet) briefFindings(o model.Options, change func(*ledger.Picture)) (sh
 // tryStart returns the ignored findings and the refusal for a start with these options.
 func (c *fleet) tryStart(id string, p ledger.Picture, o model.Options) (accepted []model.Finding, err error) {
 	c.t.Helper()
-	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, control.StartRequest{Options: o}, control.Quickly)
+	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, p.Default(), control.StartRequest{Options: o}, control.Quickly)
 	c.do(err)
 	for _, f := range found {
 		if f.Ignored {
@@ -56,7 +56,7 @@ func TestPreflight_Findings(t *testing.T) {
 		}
 	}
 	rules := func(r model.Rules) func(*ledger.Picture) {
-		return func(p *ledger.Picture) { p.Upgrade.Archive.Rules = &r }
+		return func(p *ledger.Picture) { p.Default().Archive.Rules = &r }
 	}
 	release := func(r model.Upgrade) func(*ledger.Picture) { return func(p *ledger.Picture) { p.Release = &r } }
 	mke := model.Rules{Companions: map[string]string{"mke": ">= 3.4"}}
@@ -75,7 +75,7 @@ func TestPreflight_Findings(t *testing.T) {
 		{"previous upgrade not completed", model.Options{}, release(model.Upgrade{Archive: model.Archive{Version: "1.0.9"}}), []string{"hard pending "}},
 		{"previous upgrade completed", model.Options{}, release(model.Upgrade{Completed: true}), nil},
 		{"previous upgrade to the same version", model.Options{}, release(model.Upgrade{Archive: model.Archive{Version: "1.1.0"}}), nil},
-		{"nothing staged", model.Options{}, func(p *ledger.Picture) { p.Upgrade = nil }, []string{"hard prerequisites name-of-n1", "hard prerequisites name-of-n2"}},
+		{"nothing staged", model.Options{}, func(p *ledger.Picture) { p.Runs = nil }, []string{"hard prerequisites name-of-n1", "hard prerequisites name-of-n2"}},
 	} {
 		c := newFleet(t, "", "n1", "n2")
 		if diff := cmp.Diff(one.want, c.briefFindings(one.o, one.change)); diff != "" {
@@ -88,7 +88,7 @@ func TestPreflight_CompanionMatches(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.done(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: model.CompanionsProfile, Params: map[string]any{"mke": "3.5.0"}}})
 	want := func(p *ledger.Picture) {
-		p.Upgrade.Archive.Rules = &model.Rules{Companions: map[string]string{"mke": ">= 3.4, < 3.6"}}
+		p.Default().Archive.Rules = &model.Rules{Companions: map[string]string{"mke": ">= 3.4, < 3.6"}}
 	}
 	if found := c.briefFindings(model.Options{}, want); found != nil {
 		t.Errorf("found %v", found)
@@ -182,7 +182,7 @@ func TestPreflight_BackupRule(t *testing.T) {
 		c := newFleet(t, "", "n1")
 		one.before(c)
 		got := c.briefFindings(model.Options{Backup: one.option}, func(p *ledger.Picture) {
-			p.Upgrade.Archive.Version, p.Upgrade.Archive.Rules = one.version, &model.Rules{Backup: one.most}
+			p.Default().Archive.Version, p.Default().Archive.Rules = one.version, &model.Rules{Backup: one.most}
 		})
 		if diff := cmp.Diff(one.want, got); diff != "" {
 			t.Errorf("%s: %s", one.name, diff)
@@ -202,18 +202,18 @@ func TestNeeds_CountsSpaceForPackage(t *testing.T) {
 func TestStage_SameDiskCheckAsStart(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	p := c.look("n1")
-	p.Upgrade.Archive.Rules = &model.Rules{Disk: 1 << 60}
-	p.Upgrade.Archive.Images = nil // otherwise it already runs the target
+	p.Default().Archive.Rules = &model.Rules{Disk: 1 << 60}
+	p.Default().Archive.Images = nil // otherwise it already runs the target
 	u := c.members["n1"].up
-	found, err := u.Checker.Members(t.Context(), p, model.Options{})
+	found, err := u.Checker.Members(t.Context(), p, p.Default(), model.Options{})
 	c.do(err)
 	measured := regexp.MustCompile(`\([0-9]+ MiB, `) // free space varies between calls
 	same := func(text string) string { return measured.ReplaceAllString(text, "(N MiB, ") }
-	got, started := u.Daemon.SpaceRefusals(p.Upgrade.Archive), same(strings.Join(preflight.Refusals(found), "\n"))
+	got, started := u.Daemon.SpaceRefusals(p.Default().Archive), same(strings.Join(preflight.Refusals(found), "\n"))
 	if len(got) != 1 || !strings.Contains(started, "name-of-n1: "+same(got[0])) || !strings.HasPrefix(got[0], "not enough free disk space") {
 		t.Errorf("a stage says %q, a start %q", got, started)
 	}
-	refusal := u.Checker.CanTake(t.Context(), p, p.Upgrade.Archive)
+	refusal := u.Checker.CanTake(t.Context(), p, p.Default().Archive)
 	if model.KindOf(refusal) != model.Refused || !strings.Contains(same(refusal.Error()), same(got[0])) {
 		t.Errorf("CanTake returned %v", refusal)
 	}

@@ -24,7 +24,7 @@ func (c *fleet) stageAt(phase model.Phase) {
 func (c *fleet) run(name string) (id string) {
 	c.t.Helper()
 	c.done(fsm.OpJobMigrate, fsm.JobMigrate{Upgrade: "m", Action: name})
-	id = c.look("n1").Upgrade.Job
+	id = c.look("n1").Default().Job
 	c.done(fsm.OpJobTake, fsm.JobTake{ID: id, Runner: "n1", Boot: "b"})
 	c.done(fsm.OpJobProgress, fsm.JobProgress{ID: id, Epoch: 1, Done: 3, Total: 7, Checkpoint: "c"})
 	return id
@@ -59,8 +59,8 @@ func TestProfile_ShowsMigrations(t *testing.T) {
 // findingsAfter returns the preflight findings about the previous upgrade while the next one is staged.
 func (c *fleet) findingsAfter(up *model.Upgrade) (found []model.Finding) {
 	c.t.Helper()
-	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Release: up, Upgrade: &model.Upgrade{ID: "next", Archive: model.Archive{Version: "1.2.0"}}}
-	found, err := c.members["n1"].up.Checker.Members(c.t.Context(), p, model.Options{})
+	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Release: up, Runs: []*model.Upgrade{{ID: "next", Archive: model.Archive{Version: "1.2.0"}}}}
+	found, err := c.members["n1"].up.Checker.Members(c.t.Context(), p, p.Default(), model.Options{})
 	c.do(err)
 	return found
 }
@@ -69,7 +69,7 @@ func TestPreflight_PendingMigrations(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.stageAt(model.PhaseFinished)
 	c.run(sample.Form)
-	up := c.look("n1").Upgrade
+	up := c.look("n1").Default()
 	completed := func(up *model.Upgrade) { up.Completed = true }
 	for _, one := range []struct {
 		name     string
@@ -96,8 +96,8 @@ func TestPreflight_OversizedProfile(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.done(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "large", Params: map[string]any{"k": strings.Repeat("x", model.ProfileLimit)}}})
 	for _, migrations := range [][]model.Migration{nil, {{Name: "move", Phase: model.Migrate}}} {
-		p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Upgrade: &model.Upgrade{ID: "next", Archive: model.Archive{Version: "1.2.0", Migrations: migrations}}}
-		found, err := c.members["n1"].up.Checker.Members(t.Context(), p, model.Options{})
+		p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Runs: []*model.Upgrade{{ID: "next", Archive: model.Archive{Version: "1.2.0", Migrations: migrations}}}}
+		found, err := c.members["n1"].up.Checker.Members(t.Context(), p, p.Default(), model.Options{})
 		c.do(err)
 		if len(found) != len(migrations) || len(found) > 0 && (found[0].Severity != model.Soft || !strings.Contains(found[0].String(), "the profile large is over the size limit")) {
 			t.Errorf("with %d migrations it finds %q", len(migrations), found)

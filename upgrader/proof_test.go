@@ -276,7 +276,7 @@ func TestCanary_RollbackTest(t *testing.T) {
 				one.before(c)
 			}
 			leader := c.members["n2"].up
-			found, got, err := leader.Daemon.Canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade)
+			found, got, err := leader.Daemon.Canary.Rollback(t.Context(), "n1", c.look("n2").Default())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -305,7 +305,7 @@ func (c *fleet) do(err error) {
 func TestCanary_RollbackTestErrors(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.members["n1"].down = true
-	if found, _, err := c.members["n2"].up.Daemon.Canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade); err == nil {
+	if found, _, err := c.members["n2"].up.Daemon.Canary.Rollback(t.Context(), "n1", c.look("n2").Default()); err == nil {
 		t.Errorf("found %q", found)
 	}
 	if _, _, err := c.members["n2"].up.Daemon.Canary.Rollback(t.Context(), "n2", &model.Upgrade{ID: "another"}); model.KindOf(err) != model.Conflict {
@@ -316,7 +316,9 @@ func TestCanary_RollbackTestErrors(t *testing.T) {
 func TestCompareRecords_ListsDivergedMembers(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	leader := c.members["n1"].up
-	compare := func() ([]string, error) { return leader.comparer.Apart(t.Context(), c.look("n1")) }
+	compare := func() ([]string, error) {
+		return leader.comparer.Apart(t.Context(), c.look("n1"), c.look("n1").Default())
+	}
 	if found, err := compare(); err != nil || len(found) > 0 {
 		t.Errorf("equal records: found %q, %v", found, err)
 	}
@@ -331,8 +333,8 @@ func TestCompareRecords_ListsDivergedMembers(t *testing.T) {
 		t.Errorf("one does not answer: found %q, %v", found, err)
 	}
 	p := c.look("n1")
-	p.Upgrade.Member("n2").Step, p.Upgrade.Member("n3").Step = model.StepExcluded, model.StepExcluded
-	if found, err := leader.comparer.Apart(t.Context(), p); err != nil || len(found) > 0 {
+	p.Default().Member("n2").Step, p.Default().Member("n3").Step = model.StepExcluded, model.StepExcluded
+	if found, err := leader.comparer.Apart(t.Context(), p, p.Default()); err != nil || len(found) > 0 {
 		t.Errorf("only one takes part: found %q, %v", found, err)
 	}
 }
@@ -388,7 +390,7 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 		t.Errorf("%d entries of the log are retained, not 1", n)
 	}
 	completed := c.look("n1")
-	completed.Upgrade.Completed = true
+	completed.Default().Completed = true
 	for _, over := range []func() ledger.Picture{func() ledger.Picture { return completed }, func() ledger.Picture {
 		c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 		return c.look("n1")
@@ -406,7 +408,7 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 func TestKeepCopy_SkippedAfterUpgradeStarts(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	p := c.look("n1")
-	p.Upgrade.Phase = model.PhaseRolling
+	p.Default().Phase = model.PhaseRolling
 	c.do(c.members["n1"].up.Daemon.Candidate.KeepCopy(t.Context(), p))
 	c.wantCopies("n1")
 }

@@ -86,7 +86,7 @@ func startDue(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return acted, p.Upgrade
+	return acted, p.Default()
 }
 
 func TestSchedule_RetriesRefusedStart(t *testing.T) {
@@ -118,7 +118,7 @@ func TestSchedule_RetryDelay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if acted, err := u.starter.StartDue(t.Context(), p); acted || err != nil {
+	if acted, err := u.starter.StartDue(t.Context(), p, p.Default()); acted || err != nil {
 		t.Errorf("tried again at once: %t, %v", acted, err)
 	}
 }
@@ -223,7 +223,7 @@ func TestWindow_ClosedNotedOnce(t *testing.T) {
 
 func TestGlance_OmitsTranscript(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
-	if p, err := u.glance(); err != nil || p.Upgrade.Schedule == nil || len(p.Upgrade.Transcript) > 0 {
-		t.Errorf("%+v, %v", p.Upgrade, err)
+	if p, err := u.glance(); err != nil || p.Default().Schedule == nil || len(p.Default().Transcript) > 0 {
+		t.Errorf("%+v, %v", p.Default(), err)
 	}
 }

@@ -96,7 +96,7 @@ func TestRollback_StatusIsWorking(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if is := report.Profile(p).Params; is["status"] != "working" || is["final-state"] != nil {
+	if is := report.Profile(p, p.Default()).Params; is["status"] != "working" || is["final-state"] != nil {
 		t.Errorf("its status is %v, its final state %v", is["status"], is["final-state"])
 	}
 	for name, do := range map[string]func() error{
@@ -122,13 +122,13 @@ func TestRollback_OfferedOnlyIfPossible(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		offered := slices.Contains(report.Waiting(p).Options, kind.ChoicesOf(p.Upgrade).Rollback)
+		offered := slices.Contains(report.Waiting(p, p.Default()).Options, kind.ChoicesOf(p.Default()).Rollback)
 		verified, err := u.Verifier.Verify(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if notes := strings.Join(verified.Notes, "\n"); !strings.Contains(notes, want) || !strings.Contains(report.Waiting(p).What, want) || offered != (report.RefuseRollback(p) == nil) {
-			t.Errorf("verify notes %q, it waits for %+v; want %q", notes, report.Waiting(p), want)
+		if notes := strings.Join(verified.Notes, "\n"); !strings.Contains(notes, want) || !strings.Contains(report.Waiting(p, p.Default()).What, want) || offered != (report.RefuseRollback(p, p.Default()) == nil) {
+			t.Errorf("verify notes %q, it waits for %+v; want %q", notes, report.Waiting(p, p.Default()), want)
 		}
 		l.runs(t, "n2", "1.1.0", sample.NewImage) // joins
 	}
@@ -169,7 +169,7 @@ func TestStage_RefusedUntilCompleted(t *testing.T) {
 					t.Errorf("complete what was unstaged: %v", err)
 				}
 			}
-			if p, err := u.Look(); err != nil || !c.late && p.Upgrade == nil {
+			if p, err := u.Look(); err != nil || !c.late && p.Default() == nil {
 				t.Errorf("the upgrade was deleted: %v", err)
 			}
 		})

@@ -149,7 +149,7 @@ echo "log goes on from $THESEUS_CHECKPOINT"; echo checkpoint 2 2 two; read go
 	if j.State != model.JobWaiting || j.Epoch != first.Epoch || j.Attempts != 0 || j.Done != 1 || !strings.HasSuffix(j.Log[len(j.Log)-1], "n1: ended, to continue from checkpoint one") {
 		t.Errorf("job after the pause: %+v", j)
 	}
-	if got := c.look("n1").Upgrade.Transcript; !strings.HasSuffix(got[len(got)-1], sample.Form+": paused automatically") {
+	if got := c.look("n1").Default().Transcript; !strings.HasSuffix(got[len(got)-1], sample.Form+": paused automatically") {
 		t.Errorf("the transcript says %q", got)
 	}
 	if _, _, err := r.Trigger(t.Context(), sample.Form, "admin", ""); err != nil {

@@ -30,11 +30,11 @@ func TestTranscript_SkippedMigrations(t *testing.T) {
 		a.Migrations = kept
 		c.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "m", Archive: a}})
 		c.commitStaging("m")
-		got := slices.ContainsFunc(c.look("n1").Upgrade.Transcript, func(line string) bool {
+		got := slices.ContainsFunc(c.look("n1").Default().Transcript, func(line string) bool {
 			return strings.Contains(line, "are skipped: widen (expand), move (migrate), drop (contract): ")
 		})
 		if got != (len(kept) == 1) {
-			t.Errorf("with %d migrations on record: %q", len(kept), c.look("n1").Upgrade.Transcript)
+			t.Errorf("with %d migrations on record: %q", len(kept), c.look("n1").Default().Transcript)
 		}
 		c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "m"})
 	}

@@ -57,7 +57,7 @@ func TestRollback_UndoesMigrationsFirst(t *testing.T) {
 func TestRollback_ReportsUndo(t *testing.T) {
 	up, failed := rolledBackWith(sample.Form, sample.Index), undoJob(model.JobFailed)
 	failed.Error, failed.Failures, up.Job = "no such table", 3, failed.ID
-	w := report.Waiting(ledger.Picture{Upgrade: up, Job: failed, Cluster: model.Cluster{Level: fsm.Level}})
+	w := report.Waiting(ledger.Picture{Runs: sample.Runs(up), Jobs: sample.Jobs(up, failed), Cluster: model.Cluster{Level: fsm.Level}}, up)
 	choices := strings.Join(w.Choices, "\n")
 	if !strings.Contains(w.What, "the operator: the data migrations to be undone") || !strings.Contains(w.What, "failed 3 times and waits for an operator, 600 of 1000 (60 %): no such table") ||
 		!strings.Contains(choices, "theseus jobs run "+sample.Index) || !strings.Contains(choices, "theseus system upgrade cancel") {
@@ -95,7 +95,7 @@ echo "log it is to $1 from ${THESEUS_CHECKPOINT:-the beginning}"; echo "checkpoi
 		t.Errorf("members are rolled back before the data: %v", err)
 	}
 	ended("undo", c.createJob(fsm.OpJobUndo, fsm.JobUndo{Upgrade: "m", Action: sample.Form, Holds: true}))
-	if up := c.look("n1").Upgrade; len(up.Moved) > 0 || len(up.Migrated) > 0 {
+	if up := c.look("n1").Default(); len(up.Moved) > 0 || len(up.Migrated) > 0 {
 		t.Errorf("after the undo, the record still lists %v and %v", up.Moved, up.Migrated)
 	}
 	c.done(fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "m", From: model.PhaseFinished})

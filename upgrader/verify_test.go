@@ -82,7 +82,7 @@ func TestVerify_IgnoresStagedBuild(t *testing.T) {
 // failBuild makes the staged build fail on a member, and stages it again.
 func (c *fleet) failBuild(id, why string) {
 	c.t.Helper()
-	staged := *c.look(id).Upgrade
+	staged := *c.look(id).Default()
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: staged.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	c.done(fsm.OpTurnGrant, fsm.TurnRef{ID: stagedID, Member: id, Attempt: 1})
@@ -98,7 +98,7 @@ func (c *fleet) failBuild(id, why string) {
 // The wait for a trial run names the member that is down.
 func TestWait_MemberDownInTrialRun(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
-	members := c.look("n1").Upgrade.Members
+	members := c.look("n1").Default().Members
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: members, Options: control.DefaultOptions()})
 	c.done(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: stagedID, Run: 1, Member: "n1"})
 	u, now := c.members["n1"].up, time.Now()
@@ -111,7 +111,7 @@ func TestWait_MemberDownInTrialRun(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return report.Waiting(c.look("n1")).What
+		return report.Waiting(c.look("n1"), c.look("n1").Default()).What
 	}
 	c.members["n2"].down = true
 	if what := waits(); !strings.HasPrefix(what, "the trial run on name-of-n2, name-of-n3") || !strings.Contains(what, "blocked by: name-of-n2 does not answer: start it") {
@@ -127,7 +127,7 @@ func TestWait_MemberDownInTrialRun(t *testing.T) {
 // works in mid-upgrade.
 func TestWait_MemberDownInRollout(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
-	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: control.DefaultOptions()})
+	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Default().Members, Options: control.DefaultOptions()})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	for _, id := range c.ids() {
 		c.override(id, peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
@@ -150,7 +150,7 @@ func TestWait_MemberDownInRollout(t *testing.T) {
 		if _, err := u.driver.Drive(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
-		return report.Obstructed(c.look("n1").Upgrade)
+		return report.Obstructed(c.look("n1").Default())
 	}
 	why := ""
 	for looks := 0; why == "" && looks < 10; looks++ { // the first passes do other work
@@ -159,7 +159,7 @@ func TestWait_MemberDownInRollout(t *testing.T) {
 	if !strings.HasPrefix(why, "name-of-n2 does not answer") {
 		t.Errorf("obstacle during its turn: %q", why)
 	}
-	if c.look("n1").Upgrade.Wait.At == "" {
+	if c.look("n1").Default().Wait.At == "" {
 		t.Error("the wait has no timestamp")
 	}
 	c.done(fsm.OpTurnWithdraw, fsm.TurnRef{ID: stagedID, Member: "n2", Attempt: 1})

@@ -52,7 +52,7 @@ func (d *daemon) hasTurn(id string) bool {
 	if err != nil {
 		return false
 	}
-	up := p.Daemon().Record()
+	up := p.OwnOrRelease()
 	return up != nil && up.TurnOf(id) != nil
 }
 

@@ -14,9 +14,9 @@ import (
 
 // answersOfEnding returns the daemon's answers at a recorded ending, and the summary among them.
 func answersOfEnding(e endings.Ending[ledger.Picture]) (map[string]any, *view.Summary) {
-	up := e.Picture.Upgrade
+	up := e.Picture.Default()
 	e.Picture.Calls = e.Patching.Calls
-	profile := report.Profile(e.Picture)
+	profile := report.Profile(e.Picture, up)
 	var peers []model.Peer
 	for _, row := range up.Members {
 		m := e.Picture.Members[row.ID]
@@ -39,7 +39,7 @@ func TestEndings_SaidOnce(t *testing.T) {
 	answers := map[string]map[string]any{}
 	summaries := map[string]*view.Summary{}
 	endings.Each(t, func(_ *testing.T, name string, e endings.Ending[ledger.Picture]) { // its clock is not for a browser
-		if !e.Picture.Upgrade.Completed { // otherwise the ship is at rest
+		if !up.Completed { // otherwise the ship is at rest
 			answers[name], summaries[name] = answersOfEnding(e)
 		}
 	})
@@ -100,7 +100,7 @@ func (o operator) showsOnce(text string) {
 func TestHeadline_NoSummary(t *testing.T) {
 	up := shopUpgrade(model.PhaseFailed)
 	up.Final = markup
-	answers, _ := answersOfEnding(endings.Ending[ledger.Picture]{Picture: ledger.Picture{Upgrade: up}})
+	answers, _ := answersOfEnding(endings.Ending[ledger.Picture]{Picture: ledger.Picture{Runs: []*model.Upgrade{up}}})
 	delete(answers["profiles/"+model.TrackingProfile].(model.Profile).Params, "summary")
 	delete(answers, "hosts/status")
 	o := newOperator(t, answers, Desk)

@@ -34,10 +34,10 @@ func mockEstate() ledger.Picture {
 	prod := patch("prod", map[string]string{"on": "env=prod", "parallel": "10"})
 	staging := patch("staging", map[string]string{"on": "env=staging", "first": "host80", "bake": "72h"})
 	staging.Options.First = []string{"host80"}
-	p := ledger.Picture{Upgrade: prod, Others: []*model.Upgrade{staging},
+	p := ledger.Picture{Runs: []*model.Upgrade{prod, staging},
 		Members: map[string]model.Member{}, Labels: map[string]model.Labels{}}
 	for i := range 100 {
-		id, run := fmt.Sprint("host", i), p.Runs()[i/80]
+		id, run := fmt.Sprint("host", i), p.Runs[i/80]
 		in := model.Instance{Service: []string{"etcd", "redis"}[i/4%2], Cluster: fmt.Sprintf("<i>%d", i/4), Healthy: i != 98, Leader: i%4 == 3}
 		p.Members[id] = model.Member{ID: id, Name: id, Observer: i > 2, Services: []model.Instance{in}}
 		p.Labels[id] = model.Labels{"env": run.ID, "role": in.Service}
@@ -60,8 +60,8 @@ func answersOf(p ledger.Picture) map[string]any {
 	var peers []model.Peer
 	var hosts []model.Host
 	answers := map[string]any{}
-	for _, up := range p.Runs() {
-		profile := report.Profile(p.For(up))
+	for _, up := range p.Runs {
+		profile := report.Profile(p, up)
 		profile.Params["actions"] = []view.Action{report.ActionFor(up, report.PauseAction()), report.ActionFor(up, report.UnstageAction(up))}
 		answers["runs/"+up.ID+"/status"] = profile
 		for _, row := range up.Members {

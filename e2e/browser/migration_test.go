@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // shopUpgrade is an upgrade of the service shop, whose only host is done.
@@ -21,14 +22,14 @@ func shopUpgrade(phase model.Phase) *model.Upgrade {
 // watchShop logs in to a cluster with that upgrade. job may be nil.
 func watchShop(t *testing.T, up *model.Upgrade, job *model.Job) operator {
 	host := model.Member{ID: "n1", Name: "n1", Services: []model.Instance{{Service: "shop", Version: "2.0.0"}}}
-	p := ledger.Picture{Upgrade: up, Job: job, Members: map[string]model.Member{"n1": host}}
+	p := ledger.Picture{Runs: sample.Runs(up), Jobs: sample.Jobs(up, job), Members: map[string]model.Member{"n1": host}}
 	answers := answersOf(p)
 	var jobs []model.Job
 	if job != nil {
 		jobs = append(jobs, *job)
 		answers["jobs/"+job.ID] = job
 	}
-	profile := report.Profile(p)
+	profile := report.Profile(p, up)
 	profile.Params["migration"] = report.Migrations(p.Cluster, up, jobs)
 	answers["profiles/"+model.TrackingProfile] = profile
 	answers["info"] = model.Info{Errors: []string{}}

@@ -196,7 +196,7 @@ func TestUpdates_CardNamesHostsOfEachUpdate(t *testing.T) {
 
 func TestUpdates_SelfUpgradeKeepsShip(t *testing.T) {
 	p := mockEstate()
-	p.Upgrade.Archive.Hosts = nil
+	p.Default().Archive.Hosts = nil
 	answers := answersOf(p)
 	answers["hosts/status"] = mockStatus()
 	o := newOperator(t, answers, Desk)

@@ -117,7 +117,7 @@ func (e *Executor) answerStepAside(ctx context.Context, q handBackRequest) (r ho
 	if j, err := e.Journals().ReadService(s.Name); err != nil || j.Turn != "" { // it is drained already
 		return r, err
 	}
-	o := &Outage{Task: e.NewTask(p)}
+	o := &Outage{Task: e.NewTask(p, nil)}
 	o.Journal.Key = "aside for " + q.To
 	if err := o.oweUndrain(s.Name, s.Image); err != nil {
 		return r, err

@@ -58,13 +58,13 @@ func (e *Executor) KindOf(up *model.Upgrade) Kind {
 	return unregistered{}
 }
 
-// Findings asks the Kind of the run in p, within the time for which an operator waits.
-func (e *Executor) Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
+// Findings asks the Kind of a run, within the time for which an operator waits.
+func (e *Executor) Findings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
 	ctx, cancel := context.WithTimeout(ctx, QuestionLimit)
 	defer cancel()
-	found := e.KindOf(p.Upgrade).Findings(ctx, p, o)
-	if kind.Of(p.Upgrade).TakesHost {
-		found = append(found, e.wholeHostFindings(ctx, p, o)...)
+	found := e.KindOf(up).Findings(ctx, p, up, o)
+	if kind.Of(up).TakesHost {
+		found = append(found, e.wholeHostFindings(ctx, p, up, o)...)
 	}
 	return found
 }
@@ -80,8 +80,8 @@ func (e *Executor) Prepared(up *model.Upgrade) int {
 }
 
 // Do implements drive.Subject.
-func (e *Executor) Do(ctx context.Context, p ledger.Picture, action rollout.Action) error {
-	k := e.KindOf(p.Upgrade)
+func (e *Executor) Do(ctx context.Context, p ledger.Picture, up *model.Upgrade, action rollout.Action) error {
+	k := e.KindOf(up)
 	work := k.Work(action.Do)
 	if turnSteps[action.Do] != nil {
 		work = k.TakeTurn
@@ -90,14 +90,14 @@ func (e *Executor) Do(ctx context.Context, p ledger.Picture, action rollout.Acti
 		return fmt.Errorf("perform the action %q for a service or host: %w", action.Do, drive.ErrNoEffect)
 	}
 	if action.Do == rollout.Recheck || action.Do == rollout.Confirm {
-		return e.review(ctx, p, action.Do, work)
+		return e.review(ctx, p, up, action.Do, work)
 	}
-	if busy := e.TurnRun(p); busy != nil && busy.ID != p.Upgrade.ID && action.Do != rollout.WatchFirst {
+	if busy := e.TurnRun(p); busy != nil && busy.ID != up.ID && action.Do != rollout.WatchFirst {
 		return drive.ErrPending // a check would find the services stopped
 	}
-	t, err := e.run(ctx, p, action.Do, work)
-	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && kind.Dispatched(p.Upgrade) {
-		return e.yieldTurn(ctx, p.Upgrade, err)
+	t, err := e.run(ctx, p, up, action.Do, work)
+	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && kind.Dispatched(up) {
+		return e.yieldTurn(ctx, up, err)
 	}
 	if err != nil {
 		return err
@@ -105,25 +105,25 @@ func (e *Executor) Do(ctx context.Context, p ledger.Picture, action rollout.Acti
 	if t.passedBeforeDamage() {
 		return e.retry(t)
 	}
-	return e.conclude(ctx, p, t)
+	return e.conclude(ctx, p, up, t)
 }
 
 // review is Do for the probes during the soak (the effect Recheck) and at its end (Confirm). Only a fresh verdict counts.
-func (e *Executor) review(ctx context.Context, p ledger.Picture, effect rollout.Effect, work Work) error {
-	t, err := e.run(ctx, p, effect, work)
+func (e *Executor) review(ctx context.Context, p ledger.Picture, up *model.Upgrade, effect rollout.Effect, work Work) error {
+	t, err := e.run(ctx, p, up, effect, work)
 	if err != nil {
 		return err
 	}
 	if t.Outcome.Op == "" || time.Since(t.Ended) > AnswerAge {
 		return e.retry(t)
 	}
-	return e.conclude(ctx, p, t)
+	return e.conclude(ctx, p, up, t)
 }
 
 // Survey implements drive.Subject.
-func (e *Executor) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
-	t, err := e.run(ctx, p, rollout.Survey, func(ctx context.Context, t *Task) error {
-		t.survey = e.KindOf(p.Upgrade).Survey(ctx, t)
+func (e *Executor) Survey(ctx context.Context, p ledger.Picture, up *model.Upgrade) (drive.Survey, error) {
+	t, err := e.run(ctx, p, up, rollout.Survey, func(ctx context.Context, t *Task) error {
+		t.survey = e.KindOf(up).Survey(ctx, t)
 		return nil
 	})
 	if err != nil {

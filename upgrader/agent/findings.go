@@ -21,10 +21,10 @@ func HeldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen) (found []model
 	}
 	inRun := func(id string) bool { return up.Member(id) != nil }
 	seen.Silent = slices.DeleteFunc(seen.Silent, inRun)
-	withOwnFaults := p.For(up).Estate().Rule(lease.Lease{Run: up}, seen)
+	withOwnFaults := p.Estate().Rule(lease.Lease{Run: up}, seen)
 	seen.Unhealthy = maps.Clone(seen.Unhealthy)
 	maps.DeleteFunc(seen.Unhealthy, func(id string, _ []string) bool { return inRun(id) })
-	rule := p.For(up).Estate().Rule(lease.Lease{Run: up}, seen)
+	rule := p.Estate().Rule(lease.Lease{Run: up}, seen)
 	severity := model.Soft
 	held := map[string][]string{} // by reason
 	for _, row := range up.Members {

@@ -135,6 +135,6 @@ func (e *Executor) answerHandBack(ctx context.Context, q handBackRequest) (host.
 	if err != nil || !own.Leader { // a call may arrive twice
 		return host.Result{}, err
 	}
-	to := e.NewTask(p).addressesOf(ctx, []string{q.To})
+	to := e.NewTask(p, nil).addressesOf(ctx, []string{q.To})
 	return e.System.HandOver(ctx, q.Service, own.Image, host.Successors{Addresses: to, Done: len(to)})
 }

@@ -19,8 +19,8 @@ import (
 )
 
 // wholeHostFindings returns the findings that every run with the trait TakesHost has, and those of Kind.HostFindings.
-func (e *Executor) wholeHostFindings(ctx context.Context, p ledger.Picture, o model.Options) (found []model.Finding) {
-	up := *p.Upgrade
+func (e *Executor) wholeHostFindings(ctx context.Context, p ledger.Picture, run *model.Upgrade, o model.Options) (found []model.Finding) {
+	up := *run
 	up.Options = o
 	rows := rollout.HostRows(&up, p.Members, o.Exclude, "")
 	up.Members = rows
@@ -112,11 +112,11 @@ func (e *Executor) quorumFindings(now rollout.Observed, rows []model.Progress, o
 // would wait for its checks.
 func (e *Executor) silentInMaintenance(ctx context.Context, p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
 	asked := map[string]bool{}
-	for _, m := range p.Maintenances() {
+	for _, m := range p.Maintenances {
 		asked[m.Member] = up.Member(m.Member) != nil && up.Options.Await == 0
 	}
 	ready, _ := e.Monitor.AskMembers(ctx, p.Only(asked).Members)
-	for _, m := range p.Maintenances() {
+	for _, m := range p.Maintenances {
 		if name := p.Members[m.Member].Name; asked[m.Member] && !ready[m.Member] {
 			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: name,
 				What: "it is in maintenance, and does not answer", Remedy: "leave it out with --exclude " + name})

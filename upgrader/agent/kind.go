@@ -16,8 +16,8 @@ import (
 
 // Kind is the part of a kind of run that acts on a host. Embed BaseKind for all methods but TakeTurn.
 type Kind interface {
-	// Findings returns the obstacles and warnings for starting the run in p with the options o.
-	Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding
+	// Findings returns the obstacles and warnings for starting a run with the options o.
+	Findings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding
 	// HostFindings returns those of one host that answers, in a run with the trait TakesHost. now is a survey of its neighbours.
 	HostFindings(ctx context.Context, up *model.Upgrade, m model.Member, now rollout.Observed) []model.Finding
 	// Try makes this host's checks for an operator, without recording the result.
@@ -34,7 +34,9 @@ type Kind interface {
 type BaseKind struct{}
 
 // Findings finds nothing.
-func (BaseKind) Findings(context.Context, ledger.Picture, model.Options) []model.Finding { return nil }
+func (BaseKind) Findings(context.Context, ledger.Picture, *model.Upgrade, model.Options) []model.Finding {
+	return nil
+}
 
 // HostFindings finds nothing.
 func (BaseKind) HostFindings(context.Context, *model.Upgrade, model.Member, rollout.Observed) []model.Finding {
@@ -71,8 +73,8 @@ func (BaseKind) Work(effect rollout.Effect) Work {
 
 type unregistered struct{ BaseKind }
 
-func (unregistered) Findings(_ context.Context, p ledger.Picture, _ model.Options) []model.Finding {
-	return []model.Finding{preflight.Hard(preflight.Version, "this build has no agent for runs of the kind "+kind.Of(p.Upgrade).ID, "")}
+func (unregistered) Findings(_ context.Context, p ledger.Picture, up *model.Upgrade, _ model.Options) []model.Finding {
+	return []model.Finding{preflight.Hard(preflight.Version, "this build has no agent for runs of the kind "+kind.Of(up).ID, "")}
 }
 
 func (unregistered) Work(rollout.Effect) Work              { return nil }
@@ -83,12 +85,12 @@ func (unregistered) TakeTurn(context.Context, *Task) error { return drive.ErrNoE
 func (t *Task) ping(ctx context.Context) drive.Survey {
 	p := t.Picture
 	var due []string
-	for _, row := range p.Upgrade.Members {
-		if spec.DueForTurn(p.Upgrade, row) {
+	for _, row := range t.Upgrade.Members {
+		if spec.DueForTurn(t.Upgrade, row) {
 			due = append(due, row.ID)
 		}
 	}
-	rule := p.Estate().Rule(lease.Lease{Run: p.Upgrade}, lease.Seen{})
+	rule := p.Estate().Rule(lease.Lease{Run: t.Upgrade}, lease.Seen{})
 	asked := rule.Neighbours(due...)
 	for _, id := range t.Node.Cluster.Voters() {
 		asked[id] = true

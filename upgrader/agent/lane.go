@@ -95,8 +95,8 @@ func (e *Executor) endingTurn() bool {
 
 // run starts the task for an effect unless it was started before, and returns it once it has
 // succeeded. Until then the error is drive.ErrPending.
-func (e *Executor) run(ctx context.Context, p ledger.Picture, effect rollout.Effect, work Work) (*Task, error) {
-	l := laneOf(p.Upgrade, effect)
+func (e *Executor) run(ctx context.Context, p ledger.Picture, up *model.Upgrade, effect rollout.Effect, work Work) (*Task, error) {
+	l := laneOf(up, effect)
 	stage := e.stageIn(l, p)
 	if t := e.tasks[l]; t != nil && (t.Stage != stage || t.Effect != effect) {
 		e.discard(t)
@@ -108,13 +108,13 @@ func (e *Executor) run(ctx context.Context, p ledger.Picture, effect rollout.Eff
 		return nil, drive.ErrPending
 	}
 	if e.tasks[l] == nil {
-		e.tasks[l] = e.StartTask(ctx, p, effect, stage, work)
+		e.tasks[l] = e.StartTask(ctx, p, up, effect, stage, work)
 	}
 	t := e.tasks[l]
 	switch {
 	case t.Running():
 		if why := t.Waiting(); why != nil {
-			e.explain(ctx, p.Upgrade, effect, *why)
+			e.explain(ctx, up, effect, *why)
 		}
 		return nil, drive.ErrPending
 	case t.Err == nil:
@@ -123,7 +123,7 @@ func (e *Executor) run(ctx context.Context, p ledger.Picture, effect rollout.Eff
 		return nil, e.retry(t)
 	}
 	t.Used = true
-	e.explain(ctx, p.Upgrade, effect, ledger.Brief(t.Err))
+	e.explain(ctx, up, effect, ledger.Brief(t.Err))
 	return nil, t.Err
 }
 
@@ -141,7 +141,7 @@ func (e *Executor) retry(t *Task) error {
 // conclude proposes the outcome of a task. It first waits until the record shows the current state of the
 // instances. Otherwise the decision tables would see a finished host with its old image, and treat it as
 // reverted.
-func (e *Executor) conclude(ctx context.Context, p ledger.Picture, t *Task) error {
+func (e *Executor) conclude(ctx context.Context, p ledger.Picture, up *model.Upgrade, t *Task) error {
 	if t.Outcome.Op == "" {
 		return nil
 	}
@@ -150,7 +150,7 @@ func (e *Executor) conclude(ctx context.Context, p ledger.Picture, t *Task) erro
 	}
 	propose := func() error { return e.Propose(ctx, t.Outcome.Op, t.Outcome.Body) }
 	prefix := "service-"
-	if kind.Of(p.Upgrade).TakesHost {
+	if kind.Of(up).TakesHost {
 		prefix = "host-"
 	}
 	move, moves := t.Outcome.Body.(fsm.TurnStep)
@@ -225,6 +225,6 @@ func (e *Executor) yieldTurn(ctx context.Context, up *model.Upgrade, cause error
 	if time.Since(e.waitingSince) < min(patience, up.Options.Deadline/3) {
 		return cause
 	}
-	back := e.NewTask(ledger.Picture{Upgrade: up}).StepTo(row, step.Ending{To: model.StepWaiting, Reason: ledger.Brief(cause)})
+	back := e.NewTask(ledger.Picture{}, up).StepTo(row, step.Ending{To: model.StepWaiting, Reason: ledger.Brief(cause)})
 	return e.Propose(ctx, back.Op, back.Body)
 }

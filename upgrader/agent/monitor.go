@@ -156,7 +156,7 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 	var runs []*model.Upgrade
 	if len(services) > 0 {
 		p, _ := mon.Look() // the probes go on without records
-		runs = p.Runs()
+		runs = p.Runs
 	}
 	watched := mon.bakesClosely(runs)
 	mon.mu.Lock()

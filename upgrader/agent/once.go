@@ -62,7 +62,10 @@ func dueCommands(p ledger.Picture) map[string]onceCommand {
 			due[c.key()] = c
 		}
 	}
-	if up := p.Upgrade; up.Finalizing() {
+	for _, up := range p.Runs {
+		if !up.Finalizing() {
+			continue
+		}
 		service := service.Unfinalized(up)
 		busy := func(prep model.Preparation) bool {
 			runs := prep.Step == model.PreparationRequested || prep.Step == model.PreparationUndoing
@@ -93,7 +96,7 @@ func (e *Executor) RunOnce(ctx context.Context, p ledger.Picture, leading bool) 
 	}
 	for _, service := range slices.Sorted(maps.Keys(due)) {
 		if c := due[service]; e.onceTasks[service] == nil {
-			e.onceTasks[service] = e.StartTask(ctx, p, "", fmt.Sprint(c), func(ctx context.Context, t *Task) error { return t.runOnce(ctx, c) })
+			e.onceTasks[service] = e.StartTask(ctx, p, p.OfService(c.Service), "", fmt.Sprint(c), func(ctx context.Context, t *Task) error { return t.runOnce(ctx, c) })
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(e.onceTasks)) {
@@ -293,7 +296,7 @@ func (t *Task) AwaitUnprepared(ctx context.Context) error {
 	err := t.Await(ctx, time.Minute, "unprepare", func() (bool, error) {
 		p, err := t.Look()
 		others := p.Estate()
-		others.Runs = p.For(t.Upgrade).Others
+		others.Runs = p.Beside(t.Upgrade)
 		owed := func(prep model.Preparation) bool {
 			needed := fsm.PreparationNeeded(prep, others, p.Cluster.Level) || fsm.KeepsPrepared(t.Upgrade, prep.Service)
 			return !prep.Stuck() && !needed

@@ -234,7 +234,7 @@ func (e *Executor) TidyHost(ctx context.Context, settle func(context.Context, jo
 		}
 	}
 	j.Deferred = nil
-	o := &Outage{Task: e.NewTask(ledger.Picture{}), Journal: j}
+	o := &Outage{Task: e.NewTask(ledger.Picture{}, nil), Journal: j}
 	if err := o.Start(ctx); step.Retryable(err) {
 		return err
 	} else if err != nil {

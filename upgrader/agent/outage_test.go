@@ -26,7 +26,7 @@ func setUp(r *rig.Rig) {
 		_, err := mon.Probe(r.Ctx, service)
 		return err
 	}
-	o := &Outage{Task: NewExecutor(r.Config, mon, nil).NewTask(r.Picture()), Options: r.Up.Options}
+	o := &Outage{Task: NewExecutor(r.Config, mon, nil).NewTask(r.Picture(), r.Up), Options: r.Up.Options}
 	r.Part, r.Options, r.Outcome = o, &o.Options, &o.Outcome
 }
 

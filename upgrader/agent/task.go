@@ -22,7 +22,8 @@ import (
 
 // Task is one effect that runs beside the main loop. There is at most one in each lane.
 type Task struct {
-	ledger.Picture // the records at the task's start
+	ledger.Picture                // the records at the task's start
+	Upgrade        *model.Upgrade // its run in those records; nil if it belongs to none
 	*local.Config
 	Monitor  *Monitor
 	executor *Executor
@@ -46,13 +47,13 @@ type Task struct {
 type Work func(context.Context, *Task) error
 
 // NewTask returns a task for steps that the caller runs itself. Nobody sees its reasons for waiting.
-func (e *Executor) NewTask(p ledger.Picture) *Task {
-	return &Task{Picture: p, Config: e.Config, Monitor: e.Monitor, executor: e, done: make(chan struct{})}
+func (e *Executor) NewTask(p ledger.Picture, up *model.Upgrade) *Task {
+	return &Task{Picture: p, Upgrade: up, Config: e.Config, Monitor: e.Monitor, executor: e, done: make(chan struct{})}
 }
 
 // StartTask runs work in the background, and wakes the main loop at its end.
-func (e *Executor) StartTask(ctx context.Context, p ledger.Picture, effect rollout.Effect, stage string, work Work) *Task {
-	t := e.NewTask(p)
+func (e *Executor) StartTask(ctx context.Context, p ledger.Picture, up *model.Upgrade, effect rollout.Effect, stage string, work Work) *Task {
+	t := e.NewTask(p, up)
 	t.Effect, t.Stage = effect, stage
 	ctx, t.cancel = context.WithCancel(ctx)
 	go func() {
@@ -148,3 +149,6 @@ func (t *Task) Running() bool {
 
 // SetWaiting sets the task's reason for waiting; "" clears it.
 func (t *Task) SetWaiting(why string) { t.why.Store(&why) }
+
+// OwnMaintenance returns the maintenance of this host at the task's start, or nil.
+func (t *Task) OwnMaintenance() *model.Maintenance { return t.MaintenanceOf(t.Self.ID) }

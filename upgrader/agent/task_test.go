@@ -17,12 +17,12 @@ import (
 func TestRun_OneTaskAtATime(t *testing.T) {
 	takes := func(d time.Duration) rig.Edit {
 		return func(r *rig.Rig) {
-			outageOf(r).executor.tasks[lane{run: r.Up.ID}] = outageOf(r).executor.StartTask(r.Ctx, outageOf(r).Picture, rollout.Drain, "earlier", func(context.Context, *Task) error { time.Sleep(d); return nil })
+			outageOf(r).executor.tasks[lane{run: r.Up.ID}] = outageOf(r).executor.StartTask(r.Ctx, outageOf(r).Picture, outageOf(r).Picture.Default(), rollout.Drain, "earlier", func(context.Context, *Task) error { time.Sleep(d); return nil })
 			synctest.Wait()
 		}
 	}
 	checkCases(t, rig.AsIs, func(r *rig.Rig) string {
-		_, err := outageOf(r).executor.run(r.Ctx, outageOf(r).Picture, rollout.Swap, func(context.Context, *Task) error {
+		_, err := outageOf(r).executor.run(r.Ctx, outageOf(r).Picture, outageOf(r).Picture.Default(), rollout.Swap, func(context.Context, *Task) error {
 			time.Sleep(time.Second)
 			return step.ResultError(r.Call("swap"))
 		})

@@ -93,7 +93,7 @@ func TestUpgradeBackup_RecordedDespiteHungMembers(t *testing.T) {
 		look := func() *model.Upgrade {
 			p, err := k.Look()
 			c.do(err)
-			return p.Upgrade
+			return p.Default()
 		}
 		if err := k.MakeFor(t.Context(), look()); err != nil || look().Backup == "" {
 			t.Errorf("the run has the backup %q: %v", look().Backup, err)

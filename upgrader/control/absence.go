@@ -47,39 +47,10 @@ func (j *StopJudge) judge(ctx context.Context, p ledger.Picture, name string) (m
 	if !known {
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
-	// The checks below see one run and one maintenance. So first choose those that could make the stop unsafe.
-	if p.Release != nil && p.Release.Turn != nil {
-		p = p.ForLateMembers()
+	if why := otherWork(p, m); why != "" {
+		return model.Absence{}, model.Problemf(model.Conflict, "%s", why).About("members", m.Name)
 	}
-	for _, up := range p.Others { // judge by the run that matters most to m
-		if up.Turn != nil && (kind.Of(up).TakesHost || m.Instance(up.Pass) != nil) {
-			p = p.For(up)
-		}
-	}
-	if len(p.MoreMaintenances) > 0 && p.Maintenance.Member == m.ID {
-		p.Maintenance = &p.MoreMaintenances[0]
-	}
-	away := turnHolder(p)
-	// A host in its turn may take any service down with it, so no count of healthy members can allow a second one.
-	if up := p.Upgrade; kind.Of(up).TakesHost && up.Turn != nil {
-		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus run list)",
-			p.Members[up.Turn.Member].Name, kind.Of(up).Name(up.Archive)).About("members", m.Name)
-	}
-	if up := p.Record(); up != nil && up.TurnOf(m.ID) != nil {
-		return model.Absence{}, model.Problemf(model.Conflict,
-			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
-	}
-	if out := p.Maintenance; out != nil && out.Member != m.ID {
-		return model.Absence{}, model.Problemf(model.Conflict, "%s", report.MaintenanceText(p)).About("members", m.Name)
-	}
-	if up := p.Upgrade; !kind.Of(up).RestartsMember && away != "" {
-		if m.Instance(up.Pass) != nil {
-			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus run list)",
-				up.Pass, p.Members[away].Name).About("members", m.Name)
-		}
-		away = "" // a service upgrade leaves the member running
-	}
-	left, err := j.checkQuorumWithout(ctx, p, m, away)
+	left, err := j.checkQuorumWithout(ctx, p, m, restartingMember(p))
 	if err != nil || j.Services == nil {
 		return left, err
 	}
@@ -104,10 +75,39 @@ func find(members map[string]model.Member, name string) (model.Member, bool) {
 	return model.Member{}, false
 }
 
-// turnHolder returns the id of the member that has the upgrade turn, or "".
-func turnHolder(p ledger.Picture) string {
-	if up := p.Record(); up != nil && up.Turn != nil {
-		return up.Turn.Member
+// otherWork returns the turn or the maintenance that bars the stop of m, with the remedy, or "".
+func otherWork(p ledger.Picture, m model.Member) string {
+	inTurn := lists.Without(p.RunsAndRelease(), func(up *model.Upgrade) bool { return up.Turn == nil })
+	for _, up := range inTurn {
+		// A host in its turn may take any service down with it, so no count of healthy members can allow a second one.
+		if kind.Of(up).TakesHost {
+			return fmt.Sprintf("%s has the turn in %s: wait until it is done (theseus run list)",
+				p.Members[up.Turn.Member].Name, kind.Of(up).Name(up.Archive))
+		}
+		if up.TurnOf(m.ID) != nil {
+			return m.Name + " is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)"
+		}
+	}
+	for _, out := range p.Maintenances {
+		if out.Member != m.ID {
+			return report.MaintenanceText(p, &out)
+		}
+	}
+	for _, up := range inTurn {
+		if !kind.Of(up).RestartsMember && m.Instance(up.Pass) != nil {
+			return fmt.Sprintf("%s is being restarted on %s: wait until that is done (theseus run list)",
+				up.Pass, p.Members[up.Turn.Member].Name)
+		}
+	}
+	return ""
+}
+
+// restartingMember returns the ID of the member whose turn restarts its theseusd, or "".
+func restartingMember(p ledger.Picture) string {
+	for _, up := range p.RunsAndRelease() {
+		if up.Turn != nil && kind.Of(up).RestartsMember {
+			return up.Turn.Member
+		}
 	}
 	return ""
 }
@@ -175,8 +175,10 @@ func notes(p ledger.Picture, m model.Member) []string {
 				a.Name, a.Service))
 		}
 	}
-	if p.Job != nil && p.Job.State == model.JobRunning && p.Job.Runner == m.ID && p.Job.OfService() == nil {
-		notes = append(notes, fmt.Sprintf("it runs the job %s, which would continue from its last checkpoint on another member", p.Job.ID))
+	for _, up := range p.RunsAndRelease() {
+		if j := p.JobOf(up); j != nil && j.State == model.JobRunning && j.Runner == m.ID && j.OfService() == nil {
+			notes = append(notes, fmt.Sprintf("it runs the job %s, which would continue from its last checkpoint on another member", j.ID))
+		}
 	}
 	return notes
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/node/nodetest"
 	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // members maps member ids to their health errors; nil is healthy.
@@ -78,7 +79,7 @@ func TestMayStop_Quorum(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := absencePictureOf(c.cluster)
-			p.Upgrade = c.up
+			p.Runs = sample.Runs(c.up)
 			got, err := (&StopJudge{Node: nodeOf(c.cluster)}).judge(t.Context(), p, c.stop)
 			if c.why != "" {
 				if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why) {
@@ -96,7 +97,8 @@ func TestMayStop_Quorum(t *testing.T) {
 func TestMayStop_NotesRunningJob(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil}
 	p := absencePictureOf(cluster)
-	p.Job = &model.Job{ID: "J7", State: model.JobRunning, Runner: "2"}
+	p.Release = &model.Upgrade{ID: "u"}
+	p.Jobs = sample.Jobs(p.Release, &model.Job{ID: "J7", State: model.JobRunning, Runner: "2"})
 	j := &StopJudge{Node: nodeOf(cluster)}
 	if _, err := j.judge(t.Context(), p, "n9"); model.KindOf(err) != model.NotFound {
 		t.Errorf("got %v", err)
@@ -114,8 +116,8 @@ func TestMayStop_NotesRunningJob(t *testing.T) {
 func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil, "4": nil, "5": nil}
 	maintenance, turn := absencePictureOf(cluster), absencePictureOf(cluster)
-	maintenance.Maintenance = &model.Maintenance{Member: "2", By: "eve", Reason: "a new disk"}
-	turn.Upgrade = &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Turn: &model.Turn{Member: "2"}}
+	maintenance.Maintenances = []model.Maintenance{{Member: "2", By: "eve", Reason: "a new disk"}}
+	turn.Runs = []*model.Upgrade{{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Turn: &model.Turn{Member: "2"}}}
 	for _, c := range []struct {
 		p         ledger.Picture
 		stop, why string

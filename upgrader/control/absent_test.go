@@ -13,7 +13,7 @@ import (
 // noData is a Data without migrations.
 type noData struct{}
 
-func (noData) Ready(context.Context, ledger.Picture) error { return nil }
+func (noData) Ready(context.Context, ledger.Picture, *model.Upgrade) error { return nil }
 
 func TestRefusals_AfterCompletion(t *testing.T) {
 	s, l := stagedFor(t, 1)

@@ -52,7 +52,7 @@ func states() map[string]struct {
 }
 
 func pictureOf(up *model.Upgrade) ledger.Picture {
-	p := ledger.Picture{Upgrade: up, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
+	p := ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
 	for _, row := range up.Members {
 		if row.Step == model.StepDone {
 			sample.OnNewImage(p.Members, row.ID, "boot2")
@@ -64,7 +64,7 @@ func pictureOf(up *model.Upgrade) ledger.Picture {
 func TestActions_ByState(t *testing.T) {
 	for name, c := range states() {
 		var got []string
-		for _, a := range actions(pictureOf(c.up), []string{"n1", "n2", "n3"}) {
+		for _, a := range actions(pictureOf(c.up), c.up, []string{"n1", "n2", "n3"}) {
 			got = append(got, a.ID)
 			if a.Effect == "" || a.Method == "" || !strings.HasPrefix(a.Path, "/api/v3/system/upgrade/") {
 				t.Errorf("%s: %+v", name, a)
@@ -76,7 +76,7 @@ func TestActions_ByState(t *testing.T) {
 	}
 	p := pictureOf(sample.Rollout())
 	p.NoLeader = "n2 and n3 do not answer"
-	if got := actions(p, nil); len(got) != 0 {
+	if got := actions(p, p.Default(), nil); len(got) != 0 {
 		t.Errorf("without a leader there are %+v", got)
 	}
 }
@@ -86,11 +86,11 @@ func TestActions_CoverAllChoices(t *testing.T) {
 	command := regexp.MustCompile("^theseus system upgrade ([a-z]+)(?: --force)?(:|$)")
 	for name, c := range states() {
 		p := pictureOf(c.up)
-		w := report.Waiting(p)
+		w := report.Waiting(p, p.Default())
 		if w == nil {
 			continue
 		}
-		all := actions(p, []string{"n1", "n2", "n3"})
+		all := actions(p, p.Default(), []string{"n1", "n2", "n3"})
 		for _, choice := range w.Choices {
 			if m := command.FindStringSubmatch(choice); m != nil && !slices.ContainsFunc(all, func(a view.Action) bool { return a.ID == m[1] }) {
 				t.Errorf("%s: the choice %q has no action", name, choice)
@@ -102,7 +102,7 @@ func TestActions_CoverAllChoices(t *testing.T) {
 func TestActions_ForceAfterFailure(t *testing.T) {
 	p := pictureOf(states()["staged"].up)
 	p.Cluster.Failed = map[string]string{sample.NewImage: "it died"}
-	got := actions(p, []string{"n1", "n2", "n3"})
+	got := actions(p, p.Default(), []string{"n1", "n2", "n3"})
 	if len(got) == 0 || got[0].Command != "theseus system upgrade start --force" || got[0].Body == nil {
 		t.Errorf("got %+v", got)
 	}

@@ -18,19 +18,17 @@ import (
 // operations and to perform them. If a check reports no change and no error, the operation is already in
 // effect.
 
-func pausable(p ledger.Picture) (changes bool, err error) {
-	up := p.Upgrade
+func pausable(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	if up.Phase.Status() != "working" || up.Rollback != "" && !rollout.MovesBack(up) { // a pending rollback begins when the turn ends, even during a pause
-		return false, pauseRefusal(up, p.Job)
+		return false, pauseRefusal(up, p.JobOf(up))
 	}
 	return up.Paused == nil, nil
 }
 
-func resumable(p ledger.Picture) (changes bool, err error) {
-	up := p.Upgrade
+func resumable(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	switch {
-	case up.Paused != nil, rollout.Stalled(p.Job):
-		return true, refuseInMaintenance(p)
+	case up.Paused != nil, rollout.Stalled(p.JobOf(up)):
+		return true, refuseInMaintenance(p, up)
 	case up.Phase.Status() == "working":
 		return false, nil
 	}
@@ -38,23 +36,22 @@ func resumable(p ledger.Picture) (changes bool, err error) {
 }
 
 // refuseInMaintenance returns an error if a maintenance would hold up every host of the run.
-func refuseInMaintenance(p ledger.Picture) error {
-	if p.Upgrade.Options.Beside() {
+func refuseInMaintenance(p ledger.Picture, up *model.Upgrade) error {
+	if up.Options.Beside() {
 		return nil
 	}
 	return report.RefuseInMaintenance(p)
 }
 
-func reversible(p ledger.Picture) (changes bool, err error) {
-	if changes, err = revertible(p); !changes || err != nil {
+func reversible(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
+	if changes, err = revertible(p, up); !changes || err != nil {
 		return changes, err
 	}
-	return true, report.RefuseUndo(p)
+	return true, report.RefuseUndo(p, up)
 }
 
 // reversibleAfterRestore is reversible for a rollback that runs no undo.
-func reversibleAfterRestore(p ledger.Picture) (changes bool, err error) {
-	up := p.Upgrade
+func reversibleAfterRestore(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	switch {
 	case up.Outage.Active():
 		return false, model.Problemf(model.Conflict, "the outage of %s is in progress, so its data cannot have been restored: "+
@@ -63,17 +60,16 @@ func reversibleAfterRestore(p ledger.Picture) (changes bool, err error) {
 		return false, model.Problemf(model.Conflict, "--ignore %s has no effect, because no offline migration has begun: leave it out",
 			model.IgnoreData)
 	}
-	return revertible(p)
+	return revertible(p, up)
 }
 
 // revertible is the part of reversible that is about the hosts, and not about the data.
-func revertible(p ledger.Picture) (changes bool, err error) {
-	up := p.Upgrade
+func revertible(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	switch {
 	case up.Phase == model.PhaseReverting || up.Rollback != "":
 		return false, nil
 	case up.NoReturn != nil:
-		return false, report.RefuseRollback(p)
+		return false, report.RefuseRollback(p, up)
 	case up.Runs == 0 && up.Outage == nil:
 		return false, model.Problemf(model.Conflict, "%s was not started: there is nothing to roll back; `theseus system upgrade unstage` deletes it", kind.Of(up).Name(up.Archive))
 	case up.Completed:
@@ -81,11 +77,10 @@ func revertible(p ledger.Picture) (changes bool, err error) {
 	case up.Stop:
 		return false, model.Problemf(model.Conflict, "the %s is being deleted: %s", report.Noun(up), report.Hint(up))
 	}
-	return true, cmp.Or(report.RefuseRollback(p), refuseInMaintenance(p))
+	return true, cmp.Or(report.RefuseRollback(p, up), refuseInMaintenance(p, up))
 }
 
-func completable(p ledger.Picture) (changes bool, err error) {
-	up := p.Upgrade
+func completable(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	switch {
 	case up.Phase != model.PhaseFinished:
 		return false, model.Problemf(model.Conflict, "%s is %s, and only a finished upgrade can be completed: %s", kind.Of(up).Name(up.Archive), up.Phase, report.Hint(up))
@@ -102,8 +97,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 
 // removable returns why the upgrade cannot be unstaged, or nil. Unstage completes a finished upgrade
 // first.
-func removable(p ledger.Picture) error {
-	up := p.Upgrade
+func removable(p ledger.Picture, up *model.Upgrade) error {
 	if !kind.Of(up).MovesCluster && up.Turn != nil && up.Phase.Status() != "working" {
 		return model.Problemf(model.Conflict, "%s has the turn: wait until it has ended; %s", p.Members[up.Turn.Member].Name, report.Hint(up))
 	}
@@ -117,7 +111,7 @@ func removable(p ledger.Picture) error {
 	if up.OfServices() {
 		return nil // its unfinished migrations stay on record as owed
 	}
-	if up.Phase == model.PhaseFinished && !up.Completed && rollout.Unsettled(up) && (hasLateMembers(p) || len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0) {
+	if up.Phase == model.PhaseFinished && !up.Completed && rollout.Unsettled(up) && (hasLateMembers(p, up) || len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0) {
 		return report.RefuseInBetween(p, up, "it is deleted")
 	}
 	return nil
@@ -139,20 +133,20 @@ func completionStep(up *model.Upgrade) string {
 }
 
 // hasLateMembers reports whether members have yet to catch up with a finished upgrade.
-func hasLateMembers(p ledger.Picture) bool {
-	return report.BehindTarget(p) != "" || p.Upgrade.Turn != nil
+func hasLateMembers(p ledger.Picture, up *model.Upgrade) bool {
+	return report.BehindTarget(p, up) != "" || up.Turn != nil
 }
 
 // startable reports in changes whether the records allow a new start; the members' own checks may still
 // refuse it. force is true if the start needs the force option, because the build failed before.
-func startable(p ledger.Picture, voters []string) (changes, force bool) {
-	if InProgress(p) {
+func startable(p ledger.Picture, up *model.Upgrade, voters []string) (changes, force bool) {
+	if InProgress(up) {
 		return false, false
 	}
 	o := StartRequest{Options: DefaultOptions()}
 	for _, force := range []bool{false, true} {
 		o.Options.Force = force
-		if _, found := CheckAgainstRecords(p, voters, o); preflight.Refuse(found) == nil {
+		if _, found := CheckAgainstRecords(p, up, voters, o); preflight.Refuse(found) == nil {
 			return true, force
 		}
 	}

@@ -38,23 +38,23 @@ type Starter struct {
 
 // StartDue acts only on the leader. It starts a scheduled upgrade that is due, drops one that is overdue, or
 // notes in the transcript that the window is closed.
-func (a *Starter) StartDue(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	if p.Upgrade == nil {
+func (a *Starter) StartDue(ctx context.Context, p ledger.Picture, up *model.Upgrade) (acted bool, err error) {
+	if up == nil {
 		return false, nil
 	}
 	now := a.Now()
-	s, at, err := a.look(p.Upgrade, now)
+	s, at, err := a.look(up, now)
 	if err != nil {
 		return false, err
 	}
 	switch rollout.Decide(rows(), s) {
 	case drop:
-		return true, a.drop(ctx, p.Upgrade, rollout.NoteDropped+rollout.TooLate(p.Upgrade, at))
+		return true, a.drop(ctx, up, rollout.NoteDropped+rollout.TooLate(up, at))
 	case begin:
 		a.tried = now
-		return a.begin(ctx, p)
+		return a.begin(ctx, p, up)
 	case noteWindow:
-		return a.note(ctx, p.Upgrade, rollout.NoteWindow+rollout.WindowText(p.Upgrade.Options.Window, now), "")
+		return a.note(ctx, up, rollout.NoteWindow+rollout.WindowText(up.Options.Window, now), "")
 	}
 	return false, nil
 }
@@ -70,16 +70,15 @@ func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.T
 
 // begin tries to start the scheduled upgrade, with the same checks as a manual start. Each distinct refusal
 // is noted once in the transcript.
-func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+func (a *Starter) begin(ctx context.Context, p ledger.Picture, up *model.Upgrade) (acted bool, err error) {
 	a.Loop.Busy(startLimit)
-	up := p.Upgrade
 	o := StartRequest{Options: up.Schedule.Options, Exclude: []string{}, Unattended: true}
 	for _, id := range up.Schedule.Options.Exclude {
 		if p.Members[id].ID != "" { // skip members that have been removed since
 			o.Exclude = append(o.Exclude, id)
 		}
 	}
-	options, found, err := a.Checker.Obstacles(ctx, p, o, Quickly)
+	options, found, err := a.Checker.Obstacles(ctx, p, up, o, Quickly)
 	if err != nil {
 		return false, err
 	}
@@ -87,8 +86,8 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 		return a.note(ctx, up, rollout.NoteRefused+refusal.Error(), refusal.Error())
 	}
 	return true, a.propose(ctx, fsm.OpScheduleDue, fsm.ScheduleDue{
-		ID: up.ID, Schedule: *up.Schedule, Members: RowsFor(p, options),
-		Note: FirstNote(p, options, up.Schedule.By+", as scheduled") + AcceptedFindings(up.Schedule.By, found),
+		ID: up.ID, Schedule: *up.Schedule, Members: RowsFor(p, up, options),
+		Note: FirstNote(p, up, options, up.Schedule.By+", as scheduled") + AcceptedFindings(up.Schedule.By, found),
 	})
 }
 

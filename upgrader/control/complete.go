@@ -36,12 +36,11 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.lookForTarget(ctx)
+	p, up, err := s.lookForTarget(ctx)
 	if err != nil {
 		return err
 	}
-	p.Upgrade = p.Record() // including one that was unstaged while a member lagged
-	up := p.Upgrade
+	up = p.OrRelease(up) // including one that was unstaged while a member lagged
 	if up == nil {
 		return report.RefuseAbsent(p)
 	}
@@ -52,7 +51,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 		note := "the step past the point of no return was approved by " + by
 		return explainConflict(s.Propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
 	}
-	if changes, err := completable(p); !changes || err != nil {
+	if changes, err := completable(p, up); !changes || err != nil {
 		return err
 	}
 	if up.Finalizing() {
@@ -60,13 +59,13 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	}
 	var unwell map[string]string
 	if kind.Of(up).HasPasses && s.Unwell != nil {
-		unwell = s.Unwell(ctx, p)
+		unwell = s.Unwell(ctx, p, up)
 	}
-	ids, err := completeWithout(p, without, unwell)
+	ids, err := completeWithout(p, up, without, unwell)
 	if err != nil {
 		return err
 	}
-	if err := s.Data.Ready(ctx, p); err != nil {
+	if err := s.Data.Ready(ctx, p, up); err != nil {
 		return err
 	}
 	note := "completed by " + by + ": " + kind.Of(up).Completed(up.Archive, p.Cluster.Version)
@@ -107,21 +106,21 @@ func (s *Service) awaitFinalize(ctx context.Context, run *model.Upgrade) error {
 // completeFirst completes an upgrade before it is unstaged, since unstaging deletes the previous binaries. It
 // returns the version if it completed the upgrade. While members lag behind, completion keeps waiting for
 // them, even after unstaging.
-func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string) (version string, err error) {
-	if up := p.Upgrade; up.OfServices() && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {
+func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, up *model.Upgrade, by string) (version string, err error) {
+	if up.OfServices() && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {
 		return up.Archive.Version, nil // its removal makes it permanent, and records what it owes
 	}
 	var r completeRequest
-	if !kind.Of(p.Upgrade).MovesCluster { // a service upgrade is kept on record (parked), so lagging hosts can catch up later
-		r.Without = behind(p)
-	} else if hasLateMembers(p) {
+	if !kind.Of(up).MovesCluster { // a service upgrade is kept on record (parked), so lagging hosts can catch up later
+		r.Without = behind(p, up)
+	} else if hasLateMembers(p, up) {
 		return "", nil
 	}
 	body, err := json.Marshal(r)
 	if err != nil {
 		return "", err
 	}
-	return p.Upgrade.Archive.Version, s.Complete(target.With(ctx, "sha256:"+p.Upgrade.Archive.Digest), body, by)
+	return up.Archive.Version, s.Complete(target.With(ctx, "sha256:"+up.Archive.Digest), body, by)
 }
 
 func parseCompletion(body []byte) ([]string, error) {
@@ -136,8 +135,8 @@ func parseCompletion(body []byte) ([]string, error) {
 }
 
 // behind returns the IDs of the members that lag behind.
-func behind(p ledger.Picture) (ids []string) {
-	up := service.ShownPass(p.Upgrade)
+func behind(p ledger.Picture, run *model.Upgrade) (ids []string) {
+	up := service.ShownPass(run)
 	for id, m := range p.Members {
 		if report.Lags(up, m) {
 			ids = append(ids, id)
@@ -148,9 +147,9 @@ func behind(p ledger.Picture) (ids []string) {
 
 // completeWithout returns the IDs of the members that lag behind or whose instance is unhealthy. It returns
 // an error if any of them is missing from named.
-func completeWithout(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
+func completeWithout(p ledger.Picture, run *model.Upgrade, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
-	up := service.ShownPass(p.Upgrade)
+	up := service.ShownPass(run)
 	for _, m := range p.Members {
 		lags := report.Lags(up, m)
 		switch {

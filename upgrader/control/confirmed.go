@@ -3,18 +3,19 @@ package control
 import (
 	"context"
 
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/confirm"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// checkConfirmed refuses a request that was confirmed for another run than p's, or for another state of it. The request
+// checkConfirmed refuses a request that was confirmed for another run than up, or for another state of it. The request
 // chooses its command from p, so with that command's compare-and-set the check holds at every protocol level.
-func checkConfirmed(ctx context.Context, p ledger.Picture) error {
+func checkConfirmed(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
 	shown, bound := confirm.Pending(ctx)
 	var now confirm.State
-	switch up := p.Record(); {
+	switch {
 	case !bound:
 		return nil
 	case up == nil:

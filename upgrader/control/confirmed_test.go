@@ -30,8 +30,8 @@ func TestConfirmed_RunMovesOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pause := confirm.With(t.Context(), fsm.RunState(confirm.Pause, shown.Upgrade))
-	stop := confirm.With(t.Context(), fsm.RunState(confirm.Unstage, shown.Upgrade))
+	pause := confirm.With(t.Context(), fsm.RunState(confirm.Pause, shown.Default()))
+	stop := confirm.With(t.Context(), fsm.RunState(confirm.Unstage, shown.Default()))
 
 	apply(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u", From: model.PhaseChecking, To: model.PhaseRolling})
 	if err := s.Pause(pause, "admin"); err != nil {
@@ -65,18 +65,18 @@ func TestConfirmed_FurtherAlertFires(t *testing.T) {
 		seen := source.Seen.After(lease.AlertAnswer{Series: series, At: ledger.Stamp()})
 		apply(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "shop", SetAt: source.SetAt, Seen: seen})
 		p := look()
-		return confirm.With(t.Context(), report.AlertsState(p, p.Upgrade))
+		return confirm.With(t.Context(), report.AlertsState(p, p.Default()))
 	}
 	outdated := showWhileFiring("Slow")
 	present := showWhileFiring("Slow", "Down")
 	accept := []byte(`{"ignore":["alerts"]}`)
 
 	err := s.Continue(outdated, accept, "admin")
-	if accepted := look().Upgrade.Options.Alerts; model.KindOf(err) != model.Conflict || len(accepted) > 0 {
+	if accepted := look().Default().Options.Alerts; model.KindOf(err) != model.Conflict || len(accepted) > 0 {
 		t.Errorf("with the outdated list: %v, and %q are accepted", err, accepted)
 	}
 	err = s.Continue(present, accept, "admin")
-	if accepted := look().Upgrade.Options.Alerts; err != nil || len(accepted) != 2 {
+	if accepted := look().Default().Options.Alerts; err != nil || len(accepted) != 2 {
 		t.Errorf("with the present list: %v, and %q are accepted", err, accepted)
 	}
 }

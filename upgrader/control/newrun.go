@@ -17,12 +17,13 @@ import (
 
 // Obstacles is the part of a Checker that judges a start. The simulator also starts runs that a Checker would refuse.
 type Obstacles interface {
-	Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error)
+	Obstacles(ctx context.Context, p ledger.Picture, up *model.Upgrade, o StartRequest, e Extent) (model.Options, []model.Finding, error)
 }
 
 // Draft is a run that is not recorded yet.
 type Draft struct {
-	ledger.Picture // with the run as its Upgrade
+	ledger.Picture // without the runs that it replaces
+	Upgrade        *model.Upgrade
 	Findings       []model.Finding
 	Beside         []string // see Admit
 }
@@ -42,12 +43,13 @@ func CheckDraft(ctx context.Context, checker Obstacles, p ledger.Picture, a mode
 		up.From = a.Version
 	}
 	up.Members = rollout.RowsOf(up, p.Members, p.Origin, nil, now)
-	d.Picture, d.Beside, err = Admit(p.For(up), o)
+	d.Upgrade = up
+	d.Picture, d.Beside, err = Admit(p, up, o)
 	if err != nil {
 		return d, err
 	}
-	up.Options, d.Findings, err = checker.Obstacles(ctx, d.Picture, o, Quickly)
-	up.Members = RowsFor(d.Picture, up.Options)
+	up.Options, d.Findings, err = checker.Obstacles(ctx, d.Picture, d.Upgrade, o, Quickly)
+	up.Members = RowsFor(d.Picture, d.Upgrade, up.Options)
 	return d, err
 }
 
@@ -69,5 +71,5 @@ func StartDraft(check func() (Draft, error), propose func(Draft) error) (id stri
 // HostsStart returns the command that starts a draft whose kind has the trait TakesHost.
 func (d Draft) HostsStart() fsm.HostsStart {
 	up := d.Upgrade
-	return fsm.HostsStart{Upgrade: *up, Beside: d.Beside, Note: FirstNote(d.Picture, up.Options, up.By) + AcceptedFindings(up.By, d.Findings)}
+	return fsm.HostsStart{Upgrade: *up, Beside: d.Beside, Note: FirstNote(d.Picture, d.Upgrade, up.Options, up.By) + AcceptedFindings(up.By, d.Findings)}
 }

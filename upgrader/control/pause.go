@@ -17,14 +17,14 @@ import (
 // Pause lets the current step end and starts no new turn. Upgraded members stay upgraded. It is
 // idempotent.
 func (s *Service) Pause(ctx context.Context, by string) error {
-	p, err := s.current(ctx)
+	p, up, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
-	if changes, err := pausable(p); !changes || err != nil {
+	if changes, err := pausable(p, up); !changes || err != nil {
 		return err
 	}
-	return explainConflict(s.Propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
+	return explainConflict(s.Propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: up.ID, By: by, Note: rollout.PausedBy + by}), "paused")
 }
 
 // pauseRefusal explains why an upgrade cannot be paused, and what can be paused instead.
@@ -44,29 +44,29 @@ func pauseRefusal(up *model.Upgrade, j *model.Job) error {
 
 // Resume continues a paused or held upgrade, or a migration that was paused for lack of progress.
 func (s *Service) Resume(ctx context.Context, by string) error {
-	p, err := s.current(ctx)
+	p, up, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
-	if changes, err := resumable(p); !changes || err != nil {
+	if changes, err := resumable(p, up); !changes || err != nil {
 		return err
 	}
-	if p.Upgrade.Paused == nil {
-		return explainConflict(s.Propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.Job.ID, Rate: p.Job.Migration.Rate, Note: "resumed by " + by}), "resumed")
+	if up.Paused == nil {
+		return explainConflict(s.Propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.JobOf(up).ID, Rate: p.JobOf(up).Migration.Rate, Note: "resumed by " + by}), "resumed")
 	}
-	return explainConflict(s.Propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
+	return explainConflict(s.Propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: up.ID, Note: "resumed by " + by}), "resumed")
 }
 
 // accept resumes a working run despite a finding for which it would wait.
-func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by string) error {
-	if _, err := resumable(p); err != nil {
+func (s *Service) accept(ctx context.Context, p ledger.Picture, up *model.Upgrade, finding, by string) error {
+	if _, err := resumable(p, up); err != nil {
 		return err
 	}
-	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
+	c := fsm.UpgradeResume{ID: up.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
 	c.Note += " for the run " + target.Short(c.ID) // the audit trail has only this text
 	if finding == model.IgnoreAlerts {
-		holds := lease.HoldRecord{Sources: p.Holds.Sources}.Of(p.Upgrade, p.Estate(), time.Now())
-		c.Alerts = strings.Join(lease.AcceptedAlerts(p.Upgrade.Options, holds), "\n")
+		holds := lease.HoldRecord{Sources: p.Holds.Sources}.Of(up, p.Estate(), time.Now())
+		c.Alerts = strings.Join(lease.AcceptedAlerts(up.Options, holds), "\n")
 		for _, h := range holds {
 			c.Note += "; it no longer waits for " + h.Why
 		}

@@ -33,18 +33,19 @@ const maxKnown = 500
 // known. An empty version means the staged one. past holds the ended upgrades, newest first.
 func PlanTo(p ledger.Picture, past []model.Upgrade, version string, known []string) (model.Plan, error) {
 	if version == "" {
-		if p.Upgrade == nil {
+		up := p.Default()
+		if up == nil {
 			return model.Plan{}, report.RefuseAbsent(p)
 		}
-		if kind.Of(p.Upgrade).HasPasses {
-			return ofServices(p, past), nil
+		if kind.Of(up).HasPasses {
+			return ofServices(p, up, past), nil
 		}
-		if k := kind.Of(p.Upgrade); !k.HasPackage {
-			return model.Plan{}, model.Problemf(model.Conflict, "%s has no version to plan for: name one with --to", k.Name(p.Upgrade.Archive))
+		if k := kind.Of(up); !k.HasPackage {
+			return model.Plan{}, model.Problemf(model.Conflict, "%s has no version to plan for: name one with --to", k.Name(up.Archive))
 		}
-		version = p.Upgrade.Archive.Version
+		version = up.Archive.Version
 	}
-	p, past = p.Daemon(), lists.Without(past, func(u model.Upgrade) bool { return !kind.Of(&u).MovesCluster })
+	past = lists.Without(past, func(u model.Upgrade) bool { return !kind.Of(&u).MovesCluster })
 	if !release.Readable(version) {
 		return model.Plan{}, model.Problemf(model.Malformed, "to: %q is not a semantic version such as 1.2.3", version)
 	}
@@ -52,9 +53,9 @@ func PlanTo(p ledger.Picture, past []model.Upgrade, version string, known []stri
 	if err != nil {
 		return model.Plan{}, err
 	}
-	plan, err := planHops(p, version, named)
+	plan, err := planHops(p, p.Own(), version, named)
 	if err == nil && len(plan.Hops) > 0 {
-		plan.Steps = steps(p, past, plan.Hops[0])
+		plan.Steps = steps(p, p.Own(), past, plan.Hops[0])
 	}
 	return plan, err
 }
@@ -80,12 +81,12 @@ func isNotReleaseLine(text string) bool {
 }
 
 // planHops returns a plan's hops (the successive upgrades), without the steps of each.
-func planHops(p ledger.Picture, to string, known []release.Release) (model.Plan, error) {
-	plan := model.Plan{From: startVersion(p), To: strings.TrimPrefix(to, "v"), Hops: []model.Hop{}}
-	way, err := release.Path(plan.From, to, releases(p, known))
+func planHops(p ledger.Picture, up *model.Upgrade, to string, known []release.Release) (model.Plan, error) {
+	plan := model.Plan{From: startVersion(p, up), To: strings.TrimPrefix(to, "v"), Hops: []model.Hop{}}
+	way, err := release.Path(plan.From, to, releases(p, up, known))
 	var none *release.NoWay
 	switch {
-	case errors.As(err, &none) && none.Rule == release.Equal && (uncompleted(p) || stagedAgain(p)):
+	case errors.As(err, &none) && none.Rule == release.Equal && (uncompleted(p, up) || stagedAgain(p, up)):
 		// The plan has no hop: it only completes the upgrade, or brings every member to the same build.
 	case errors.As(err, &none) && none.Rule == release.Equal:
 		return plan, model.Problemf(model.Refused, "the cluster is at %s already: there is nothing to plan", plan.From)
@@ -93,21 +94,21 @@ func planHops(p ledger.Picture, to string, known []release.Release) (model.Plan,
 		return plan, model.Problemf(model.Refused, "plan: %v", err)
 	}
 	for _, h := range way.Hops {
-		backup := backedUp(h.Rule) || migrates(p, h) != ""
-		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, h),
+		backup := backedUp(h.Rule) || migrates(p, up, h) != ""
+		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, up, h),
 			Known: h.Source, Backup: backup})
 	}
 	plan.Warn = way.Warn
-	plan.First = prerequisites(p, plan)
+	plan.First = prerequisites(p, up, plan)
 	return plan, nil
 }
 
 // migrates lists the migrations of a hop's package, if that package is staged.
-func migrates(p ledger.Picture, h release.Hop) string {
+func migrates(p ledger.Picture, up *model.Upgrade, h release.Hop) string {
 	if h.Source != fromStaged {
 		return ""
 	}
-	names := rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate, model.Contract)
+	names := rollout.Unfinished(up, model.Expand, model.Migrate, model.Contract)
 	if len(names) == 0 {
 		return ""
 	}
@@ -116,27 +117,27 @@ func migrates(p ledger.Picture, h release.Hop) string {
 
 // startVersion returns the first hop's starting version: the cluster version, or the target version of an
 // upgrade that only awaits completion.
-func startVersion(p ledger.Picture) string {
-	if uncompleted(p) {
-		return p.Upgrade.Archive.Version
+func startVersion(p ledger.Picture, up *model.Upgrade) string {
+	if uncompleted(p, up) {
+		return up.Archive.Version
 	}
 	return p.Cluster.Version
 }
 
 // stagedAgain reports whether the staged package has the cluster's own version, for members that run another
 // build of it.
-func stagedAgain(p ledger.Picture) bool {
-	return p.Upgrade != nil && p.Upgrade.Phase != model.PhaseFinished && release.Same(p.Upgrade.Archive.Version, p.Cluster.Version)
+func stagedAgain(p ledger.Picture, up *model.Upgrade) bool {
+	return up != nil && up.Phase != model.PhaseFinished && release.Same(up.Archive.Version, p.Cluster.Version)
 }
 
 // uncompleted reports whether an upgrade is finished but not completed.
-func uncompleted(p ledger.Picture) bool {
-	return p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished && !p.Upgrade.Completed
+func uncompleted(p ledger.Picture, up *model.Upgrade) bool {
+	return up != nil && up.Phase == model.PhaseFinished && !up.Completed
 }
 
 // releases returns the known releases, plus the staged one with its package's rules.
-func releases(p ledger.Picture, known []release.Release) (all []release.Release) {
-	if up := p.Upgrade; up != nil && up.Phase != model.PhaseFinished {
+func releases(p ledger.Picture, up *model.Upgrade, known []release.Release) (all []release.Release) {
+	if up != nil && up.Phase != model.PhaseFinished {
 		o := stage.VersionRules(up.Archive)
 		all = append(all, release.Release{Version: up.Archive.Version, Lowest: o.Lowest, Skips: o.Skips, Source: fromStaged})
 	}
@@ -149,8 +150,7 @@ func backedUp(rule string) bool {
 }
 
 // prerequisites returns the steps required before the first hop of a plan.
-func prerequisites(p ledger.Picture, plan model.Plan) []string {
-	up := p.Upgrade
+func prerequisites(p ledger.Picture, up *model.Upgrade, plan model.Plan) []string {
 	if up == nil {
 		return nil
 	}
@@ -158,9 +158,9 @@ func prerequisites(p ledger.Picture, plan model.Plan) []string {
 	switch {
 	case up.Status() == "working":
 		return []string{fmt.Sprintf("wait for the end of %s, which is in progress: %s", name, report.StatusHint)}
-	case uncompleted(p) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0:
-		return []string{fmt.Sprintf("%s waits for %s: `theseus system upgrade progress`", name, report.DataText(p, rollout.Unfinished(up, model.Expand, model.Migrate)))}
-	case uncompleted(p):
+	case uncompleted(p, up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0:
+		return []string{fmt.Sprintf("%s waits for %s: `theseus system upgrade progress`", name, report.DataText(p, up, rollout.Unfinished(up, model.Expand, model.Migrate)))}
+	case uncompleted(p, up):
 		return []string{fmt.Sprintf("%s is not completed: see what it waits for (`theseus system upgrade status`), or end it with `theseus system upgrade complete`", name)}
 	case up.Phase == model.PhaseFinished:
 		return nil
@@ -168,9 +168,9 @@ func prerequisites(p ledger.Picture, plan model.Plan) []string {
 		return []string{fmt.Sprintf("%s was rolled back: start it again with `%s`, or delete it with `theseus system upgrade unstage`", name, report.StartCommand(p.Cluster, up.Archive))}
 	case up.Phase == model.PhaseFailed:
 		return []string{fmt.Sprintf("%s failed: start it again with `%s`, or delete it with `theseus system upgrade unstage`", name, report.StartCommand(p.Cluster, up.Archive))}
-	case up.Phase == model.PhaseStaged && !stagedAgain(p) && (len(plan.Hops) == 0 || plan.Hops[0].To != version):
+	case up.Phase == model.PhaseStaged && !stagedAgain(p, up) && (len(plan.Hops) == 0 || plan.Hops[0].To != version):
 		return []string{fmt.Sprintf("%s is staged, but is not the first hop of this plan: unstage it with `theseus system upgrade unstage`", version)}
 	}
-	_, found := CheckAgainstRecords(p, nil, StartRequest{Options: DefaultOptions()})
-	return preflight.Refusals(append(found, report.UnmetMigrations(p)...))
+	_, found := CheckAgainstRecords(p, up, nil, StartRequest{Options: DefaultOptions()})
+	return preflight.Refusals(append(found, report.UnmetMigrations(p, up)...))
 }

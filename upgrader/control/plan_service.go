@@ -13,8 +13,7 @@ import (
 )
 
 // ofServices returns the plan for the service upgrade on record, with one hop per service.
-func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
-	up := p.Upgrade
+func ofServices(p ledger.Picture, up *model.Upgrade, past []model.Upgrade) model.Plan {
 	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
 	plan.FromLabel, plan.ToLabel = service.Labels(up)

@@ -14,10 +14,10 @@ import (
 )
 
 // steps returns the steps of an upgrade with default options, with durations estimated from past upgrades.
-func steps(p ledger.Picture, past []model.Upgrade, hop model.Hop) []model.PlanStep {
+func steps(p ledger.Picture, up *model.Upgrade, past []model.Upgrade, hop model.Hop) []model.PlanStep {
 	o, staged := DefaultOptions(), model.Upgrade{}
 	if hop.Known == fromStaged {
-		staged = *p.Upgrade
+		staged = *up
 	}
 	ids := membersToUpgrade(p, staged)
 	members := model.Counted(len(ids), "member") + " to upgrade"

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // Covers how the recorded upgrade affects a plan from 1.0.0 to 1.2.0 via 1.1.0.
@@ -28,7 +29,7 @@ func TestPlan_Prerequisites(t *testing.T) {
 		{"not completed, and no further", "1.1.0", &model.Upgrade{Phase: model.PhaseFinished}, "", "the upgrade to 1.1.0 is not completed"},
 		{"completed", "1.2.0", &model.Upgrade{Phase: model.PhaseFinished, Completed: true}, "1.1.0 1.2.0", ""},
 	} {
-		p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0"}, Members: map[string]model.Member{"3": {ID: "3", Name: "n3", Version: "1.0.0"}}, Upgrade: c.upgrade}
+		p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0"}, Members: map[string]model.Member{"3": {ID: "3", Name: "n3", Version: "1.0.0"}}, Runs: sample.Runs(c.upgrade)}
 		if c.upgrade != nil {
 			c.upgrade.Archive.Version = "1.1.0"
 		}
@@ -47,8 +48,8 @@ func TestPlan_Prerequisites(t *testing.T) {
 }
 
 func TestPlan_SourcesAndBackups(t *testing.T) {
-	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0"}, Upgrade: &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{
-		Version: "3.4.0", Rules: &model.Rules{Lowest: "2.0.5", Skips: []string{"2.0"}}}}}
+	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0"}, Runs: []*model.Upgrade{{Phase: model.PhaseStaged, Archive: model.Archive{
+		Version: "3.4.0", Rules: &model.Rules{Lowest: "2.0.5", Skips: []string{"2.0"}}}}}}
 	plan, err := plannedOver(t, p, "v3.4.2", "v2.0.1", "3.4.2")
 	if err != nil || plan.To != "3.4.2" || len(plan.Hops) != 3 {
 		t.Fatalf("%+v, %v", plan, err)
@@ -66,8 +67,8 @@ func TestPlan_SourcesAndBackups(t *testing.T) {
 }
 
 func TestPlan_ListsMigrations(t *testing.T) {
-	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0"}, Upgrade: &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0",
-		Migrations: []model.Migration{{Name: "widen", Phase: model.Expand}, {Name: "move", Phase: model.Migrate}, {Name: "tell", Phase: model.Task}}}}}
+	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0"}, Runs: []*model.Upgrade{{Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0",
+		Migrations: []model.Migration{{Name: "widen", Phase: model.Expand}, {Name: "move", Phase: model.Migrate}, {Name: "tell", Phase: model.Task}}}}}}
 	plan, err := plannedOver(t, p, "1.2.0", "1.2.0")
 	if err != nil || len(plan.Hops) != 2 {
 		t.Fatalf("%+v, %v", plan, err)
@@ -83,7 +84,7 @@ func plannedOver(t *testing.T, p ledger.Picture, to string, known ...string) (mo
 	if err != nil {
 		t.Fatal(err)
 	}
-	return planHops(p, to, releases)
+	return planHops(p, p.Default(), to, releases)
 }
 
 func TestPlan_FollowsPackagesVersionRules(t *testing.T) {
@@ -112,12 +113,12 @@ func TestPlan_FollowsPackagesVersionRules(t *testing.T) {
 
 func TestPlan_FailedBuild(t *testing.T) {
 	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level, Version: "1.0.0", Failed: map[string]string{"ab": "it died three times"}},
-		Upgrade: &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0", Digest: "ab"}}}
+		Runs: []*model.Upgrade{{Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0", Digest: "ab"}}}}
 	plan, err := plannedOver(t, p, "1.1.0")
 	if err != nil || len(plan.First) != 1 || !strings.Contains(plan.First[0], "this build failed before (it died three times): ") {
 		t.Errorf("%+v, %v", plan, err)
 	}
-	p.Upgrade.Phase = model.PhaseFailed
+	p.Default().Phase = model.PhaseFailed
 	if plan, err = plannedOver(t, p, "1.1.0"); err != nil || len(plan.First) != 1 || !strings.Contains(plan.First[0], "`theseus system upgrade start --force`") {
 		t.Errorf("%+v, %v", plan, err)
 	}

@@ -24,7 +24,7 @@ type Jobs interface {
 	Try(context.Context, *model.Upgrade) preflight.TrialResult
 	TrialLimit() time.Duration
 	// Findings returns the findings of all hosts for a run of services or hosts.
-	Findings(context.Context, ledger.Picture, model.Options) []model.Finding
+	Findings(context.Context, ledger.Picture, *model.Upgrade, model.Options) []model.Finding
 }
 
 // Checker decides whether the cluster is ready for an upgrade, and runs this member's checks when another

@@ -30,9 +30,9 @@ type estimates struct {
 }
 
 // tryMigrations has every voter estimate the staged migrations, since any of them may lead and run them.
-func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, o model.Options, within time.Duration) *estimates {
-	e := &estimates{checker: c, upgrade: p.Upgrade, options: o, slowest: map[string]Estimate{}, why: map[string]string{}}
-	if up := p.Upgrade; up == nil || up.OfServices() || len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0 {
+func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, within time.Duration) *estimates {
+	e := &estimates{checker: c, upgrade: up, options: o, slowest: map[string]Estimate{}, why: map[string]string{}}
+	if up == nil || up.OfServices() || len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0 {
 		return e
 	}
 	var wg sync.WaitGroup
@@ -78,8 +78,8 @@ func (e *estimates) add(m model.Member, one Estimate) {
 
 // Migrations returns findings for the members that cannot run the staged migrations, or else an estimate of
 // their size and duration.
-func (c *Checker) Migrations(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
-	e := c.tryMigrations(ctx, p, o, estimateLimit)
+func (c *Checker) Migrations(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
+	e := c.tryMigrations(ctx, p, up, o, estimateLimit)
 	if e.upgrade == nil || e.upgrade.OfServices() { // a service's commands give no estimate
 		return nil
 	}

@@ -41,8 +41,8 @@ func TestForecast_UsesSlowestMember(t *testing.T) {
 	})}
 	c.Records = applied{}
 	p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1"}, "n2": {ID: "n2"}, "n3": {ID: "n3"}},
-		Upgrade: &model.Upgrade{Archive: model.Archive{Migrations: []model.Migration{{Name: sample.Form, Phase: model.Migrate}}}}}
-	e := c.tryMigrations(t.Context(), p, model.Options{}, time.Second)
+		Runs: []*model.Upgrade{{Archive: model.Archive{Migrations: []model.Migration{{Name: sample.Form, Phase: model.Migrate}}}}}}
+	e := c.tryMigrations(t.Context(), p, p.Default(), model.Options{}, time.Second)
 	for _, one := range []struct {
 		throttle int64
 		want     string

@@ -29,38 +29,38 @@ const (
 
 // Obstacles returns the effective options and the findings for a start of the staged upgrade with request o.
 // It changes nothing.
-func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o StartRequest, e Extent) (model.Options, []model.Finding, error) {
-	options, found := CheckAgainstRecords(p, c.Cluster.Voters(), o)
-	if e != OnlyRecords && !InProgress(p) {
+func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, up *model.Upgrade, o StartRequest, e Extent) (model.Options, []model.Finding, error) {
+	options, found := CheckAgainstRecords(p, up, c.Cluster.Voters(), o)
+	if e != OnlyRecords && !InProgress(up) {
 		restart, err := Restarting(c.Records)
 		if err != nil {
 			return options, nil, err
 		}
 		found = append(found, restart...)
 	}
-	if p.Upgrade != nil && rollout.OnlyMigrates(p.Upgrade) {
+	if up != nil && rollout.OnlyMigrates(up) {
 		return options, found, nil
 	}
-	if e == OnlyRecords || InProgress(p) || e == Quickly && preflight.Refuse(found) != nil {
+	if e == OnlyRecords || InProgress(up) || e == Quickly && preflight.Refuse(found) != nil {
 		return options, found, nil
 	}
-	p = Inspectable(p)
-	more, err := c.Members(ctx, p, options)
+	p, up = Inspectable(p, up)
+	more, err := c.Members(ctx, p, up, options)
 	if err != nil {
 		return options, nil, err
 	}
 	found = append(found, more...)
 	announced := slices.ContainsFunc(found, func(f model.Finding) bool { return f.Name == model.FindingOutage })
-	options.NoOutage = p.Upgrade != nil && outage.Possible(p.Upgrade) && !announced
+	options.NoOutage = up != nil && outage.Possible(up) && !announced
 	switch {
 	case e == Everything:
-		found = append(found, c.Migrations(ctx, p, options)...)
-		if p.Upgrade != nil {
-			found = append(found, Undoable(p.Upgrade)...)
-			found = append(found, NoWayBack(p)...)
+		found = append(found, c.Migrations(ctx, p, up, options)...)
+		if up != nil {
+			found = append(found, Undoable(up)...)
+			found = append(found, NoWayBack(p, up)...)
 		}
 	case preflight.Refuse(found) == nil: // try the migrations only if nothing else refuses the start
-		found = append(found, c.tryMigrations(ctx, p, options, runnableLimit).found...)
+		found = append(found, c.tryMigrations(ctx, p, up, options, runnableLimit).found...)
 	}
 	return options, found, nil
 }

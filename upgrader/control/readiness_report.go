@@ -35,12 +35,13 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	if err != nil {
 		return model.CheckReport{}, err
 	}
-	p = p.Targeted(ctx)
-	options, found, err := c.Obstacles(ctx, p, o, Everything)
+	p, up := p.Targeted(ctx)
+	options, found, err := c.Obstacles(ctx, p, up, o, Everything)
 	if err != nil {
 		return model.CheckReport{}, err
 	}
-	return c.tryAll(ctx, Inspectable(p), options, found), nil
+	p, up = Inspectable(p, up)
+	return c.tryAll(ctx, p, up, options, found), nil
 }
 
 // The members of a large cluster may share machines, so only some do their trial runs at the same time.
@@ -50,14 +51,14 @@ const (
 )
 
 // tryAll runs the trial runs, and builds the report from their results and the findings in found.
-func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options, found []model.Finding) model.CheckReport {
+func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, found []model.Finding) model.CheckReport {
 	r := model.CheckReport{Findings: findingsOf("", found), Members: []model.CheckMember{}}
-	if p.Upgrade != nil {
-		r.Version, r.Archive = p.Upgrade.Archive.Version, "sha256:"+p.Upgrade.Archive.Digest
+	if up != nil {
+		r.Version, r.Archive = up.Archive.Version, "sha256:"+up.Archive.Digest
 	}
 	limit := c.Jobs.TrialLimit()
-	if p.Upgrade != nil {
-		for _, b := range p.Upgrade.Archive.Services {
+	if up != nil {
+		for _, b := range up.Archive.Services {
 			limit += b.Timeout
 		}
 	}
@@ -70,7 +71,7 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 			defer trying.Wait(ctx)()
 			ctx, cancel := context.WithTimeout(ctx, limit)
 			defer cancel()
-			c.checkOne(ctx, p, o, m, &row)
+			c.checkOne(ctx, p, up, o, m, &row)
 			mu.Lock()
 			defer mu.Unlock()
 			r.Members = append(r.Members, row)
@@ -94,27 +95,27 @@ func findingsOf(member string, found []model.Finding) []model.Finding {
 }
 
 // checkOne runs the trial run on one member, or notes why it is skipped.
-func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Options, m model.Member, row *model.CheckMember) {
+func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, m model.Member, row *model.CheckMember) {
 	switch {
 	case slices.Contains(o.Exclude, m.ID):
 		row.Note = "left out by the operator"
 		return
-	case p.Upgrade == nil:
+	case up == nil:
 		row.Note = "no upgrade is waiting to start: no trial run"
 		return
-	case kind.Of(p.Upgrade).HasPasses && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return p.Upgrade.Archive.Build(in.Service) != nil }):
-		row.Note = "its host has not adopted " + p.Upgrade.Archive.Service
+	case kind.Of(up).HasPasses && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return up.Archive.Build(in.Service) != nil }):
+		row.Note = "its host has not adopted " + up.Archive.Service
 		return
-	case InProgress(p):
+	case InProgress(up):
 		row.Note = "the upgrade is in progress, and has its own trial runs"
-		c.findAbsent(ctx, p, m, row)
+		c.findAbsent(ctx, p, up, m, row)
 		return
 	case slices.ContainsFunc(row.Findings, func(f model.Finding) bool { return f.Severity == model.Hard }):
 		row.Note = "no trial run until the findings are fixed"
 		return
 	}
 	var t preflight.TrialResult
-	err := c.Cluster.Call(ctx, m.ID, pathCheck, ledger.Ask(c.Records, p.Upgrade), &t)
+	err := c.Cluster.Call(ctx, m.ID, pathCheck, ledger.Ask(c.Records, up), &t)
 	if err != nil && o.Await > 0 && !peer.IsAnswer(err) {
 		row.Note = fmt.Sprintf("does not answer: the start waits %s for it, and its trial run follows then", timetext.Span(o.Await))
 		return
@@ -131,8 +132,8 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 }
 
 // findAbsent adds a finding if a participant of the running upgrade is down or unhealthy.
-func (c *Checker) findAbsent(ctx context.Context, p ledger.Picture, m model.Member, row *model.CheckMember) {
-	if part := p.Upgrade.Member(m.ID); part == nil || !rollout.Included(*part) {
+func (c *Checker) findAbsent(ctx context.Context, p ledger.Picture, up *model.Upgrade, m model.Member, row *model.CheckMember) {
+	if part := up.Member(m.ID); part == nil || !rollout.Included(*part) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)

@@ -24,6 +24,7 @@ import (
 type round struct {
 	checker *Checker
 	ledger.Picture
+	Upgrade *model.Upgrade // nil if nothing is staged
 	options model.Options
 
 	mu       sync.Mutex // guards the fields below
@@ -34,14 +35,14 @@ type round struct {
 
 // Members returns the participants' obstacles to the staged upgrade, or to any upgrade if none is staged. It
 // changes nothing.
-func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options) ([]model.Finding, error) {
+func (c *Checker) Members(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) ([]model.Finding, error) {
 	p, err := ledger.WithPast(c.Records, p, p.Above)
 	if err != nil {
 		return nil, err
 	}
-	r := &round{checker: c, Picture: p, options: o}
-	if !kind.Of(p.Upgrade).MovesCluster {
-		r.found = c.Jobs.Findings(ctx, p, o)
+	r := &round{checker: c, Picture: p, Upgrade: up, options: o}
+	if !kind.Of(up).MovesCluster {
+		r.found = c.Jobs.Findings(ctx, p, up, o)
 		r.applyIgnores()
 		return r.found, nil
 	}
@@ -53,7 +54,7 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 	r.found = append(r.found, preflight.Offsets(r.readings)...)
 	r.found = append(r.found, c.checkQuorum(ctx, p, o)...)
 	r.found = append(r.found, r.compareRecords(ctx)...)
-	r.found = append(r.found, report.UnmetMigrations(p)...)
+	r.found = append(r.found, report.UnmetMigrations(p, up)...)
 	for _, look := range []func() ([]model.Finding, error){r.checkPrevious, r.checkLeftoverMigrations, r.checkRequirements, r.checkProfileSizes} {
 		found, err := look()
 		if err != nil {

@@ -19,8 +19,10 @@ func (c *Checker) CanTake(ctx context.Context, p ledger.Picture, a model.Archive
 	if !kind.OfArchive(a).MovesCluster { // each member checks its disk space when the package is announced
 		return refuse(c.findUnreachable(ctx, p))
 	}
-	p.Release, p.Upgrade = p.Daemon().Record(), &model.Upgrade{Archive: a, Phase: model.PhaseStaged}
-	found, err := c.Members(ctx, p, model.Options{})
+	up := &model.Upgrade{Archive: a, Phase: model.PhaseStaged}
+	p.Release = p.OwnOrRelease()
+	p.Runs = []*model.Upgrade{up} // as it will be once the package is staged
+	found, err := c.Members(ctx, p, up, model.Options{})
 	if err != nil {
 		return err
 	}

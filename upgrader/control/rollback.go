@@ -24,8 +24,7 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 // RollbackIgnoring is Rollback with the risks for a service's data that the operator accepts; see model.IgnoreWrites.
 func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []string) error {
 	restored := slices.Contains(ignore, model.IgnoreData)
-	p, err := s.current(ctx)
-	up := p.Upgrade
+	p, up, err := s.current(ctx)
 	switch {
 	case up == nil && p.Staging == nil && p.Release != nil && p.Release.Completed:
 		return report.RefuseCompleted(p.Release)
@@ -38,14 +37,14 @@ func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []stri
 	if restored {
 		check = reversibleAfterRestore
 	}
-	if changes, err := check(p); !changes || err != nil {
+	if changes, err := check(p, up); !changes || err != nil {
 		return err
 	}
-	if err := s.refuseSilentHosts(ctx, p, restored); err != nil {
+	if err := s.refuseSilentHosts(ctx, p, up, restored); err != nil {
 		return err
 	}
 	if !restored {
-		if err := s.refuseRisks(ctx, p, ignore); err != nil {
+		if err := s.refuseRisks(ctx, p, up, ignore); err != nil {
 			return err
 		}
 	}
@@ -65,8 +64,7 @@ func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []stri
 
 // refuseRisks refuses a rollback whose undo may drop writes, or has no copy, unless the operator ignores that. The
 // records do not show a start by hand or a reboot, so the hosts are asked too.
-func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, ignore []string) error {
-	up := p.Upgrade
+func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, up *model.Upgrade, ignore []string) error {
 	if !outage.Undoes(up.Outage) {
 		return nil
 	}
@@ -77,7 +75,7 @@ func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, ignore []st
 	risks := outage.Risks(up, p.Members)
 	var started string
 	if !up.Outage.Active() && !slices.Contains(risks, model.IgnoreWrites) {
-		if started = s.Started(ctx, p); started != "" {
+		if started = s.Started(ctx, p, up); started != "" {
 			risks = append([]string{model.IgnoreWrites}, risks...)
 		}
 	}
@@ -88,8 +86,8 @@ func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, ignore []st
 }
 
 // refuseSilentHosts refuses a rollback that would stop the serving instances, and then wait for a host that is down.
-func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, restored bool) error {
-	o := p.Upgrade.Outage
+func (s *Service) refuseSilentHosts(ctx context.Context, p ledger.Picture, up *model.Upgrade, restored bool) error {
+	o := up.Outage
 	if !o.BarsRollback() || o.Active() {
 		return nil
 	}

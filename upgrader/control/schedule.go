@@ -15,42 +15,41 @@ import (
 )
 
 // schedule schedules the start, replacing any earlier schedule.
-func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Options, at time.Time, by string) error {
+func (s *Service) schedule(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, at time.Time, by string) error {
 	later := &model.Schedule{Options: o, By: by}
 	if !at.IsZero() {
 		later.At = model.Stamp(at)
 	}
 	err := s.Propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
-		ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Schedule: later, Note: rollout.NoteScheduled + by + ": " + rollout.WhenText(later, time.Now())})
+		ID: up.ID, Before: up.Schedule, Schedule: later, Note: rollout.NoteScheduled + by + ": " + rollout.WhenText(later, time.Now())})
 	return explainConflict(err, "scheduled")
 }
 
 // Cancel cancels a scheduled start and leaves the package staged. It also cancels a rollback that
 // is still undoing migrations.
 func (s *Service) Cancel(ctx context.Context, by string) error {
-	p, err := s.lookForTarget(ctx)
+	p, up, err := s.lookForTarget(ctx)
 	if err != nil {
 		return err
 	}
-	if p.Upgrade != nil && p.Upgrade.Schedule != nil {
+	if up != nil && up.Schedule != nil {
 		err := s.Propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
-			ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Note: rollout.NoteCancelled + by})
+			ID: up.ID, Before: up.Schedule, Note: rollout.NoteCancelled + by})
 		if !errors.Is(err, fsm.ErrConflict) {
 			return err
 		}
-		if p, err = s.lookForTarget(ctx); err != nil { // it started, or was cancelled, meanwhile
+		if p, up, err = s.lookForTarget(ctx); err != nil { // it started, or was cancelled, meanwhile
 			return err
 		}
 	}
-	if p.Upgrade != nil && rollout.MovesBack(p.Upgrade) {
-		return s.cancelRollback(ctx, p.Upgrade, by)
+	if up != nil && rollout.MovesBack(up) {
+		return s.cancelRollback(ctx, up, by)
 	}
-	return cancelRefusal(p)
+	return cancelRefusal(p, up)
 }
 
 // cancelRefusal explains why there is nothing to cancel.
-func cancelRefusal(p ledger.Picture) error {
-	up := p.Upgrade
+func cancelRefusal(p ledger.Picture, up *model.Upgrade) error {
 	switch {
 	case up == nil || up.Status() != "working":
 		return model.Problemf(model.NotFound, "no start is scheduled; %s", report.StatusHint)

@@ -25,7 +25,7 @@ func TestCancel_Refusals(t *testing.T) {
 		{sample.Asking(sample.FailedWith(model.StepFailed), asked), model.Conflict, "`theseus system upgrade start`"},
 		{sample.Reverting("n1"), model.Conflict, "`theseus system upgrade start`"},
 	} {
-		if err := cancelRefusal(ledger.Picture{Upgrade: c.up}); model.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.want) {
+		if err := cancelRefusal(ledger.Picture{Runs: sample.Runs(c.up)}, c.up); model.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c.up, err)
 		}
 	}

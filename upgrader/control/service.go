@@ -16,7 +16,7 @@ import (
 // Data tells whether the migrations of the user data are complete.
 type Data interface {
 	// Ready returns an error if the state of the data prevents completion.
-	Ready(ctx context.Context, p ledger.Picture) error
+	Ready(ctx context.Context, p ledger.Picture, up *model.Upgrade) error
 }
 
 // Service handles operators' requests. It is safe for concurrent use.
@@ -29,36 +29,36 @@ type Service struct {
 	Deleted func(context.Context) error
 	// Unwell probes the instances of a finished upgrade of services, and describes those that are
 	// not known to be healthy, by member ID. It may be nil.
-	Unwell func(context.Context, ledger.Picture) map[string]string
+	Unwell func(context.Context, ledger.Picture, *model.Upgrade) map[string]string
 	// Started asks the hosts of a halted outage, and returns why its service may have run since the backup, or "".
-	Started func(context.Context, ledger.Picture) string
+	Started func(context.Context, ledger.Picture, *model.Upgrade) string
 }
 
-// lookForTarget is like look, for the run that the request names. It fails if that run is not on record. Each
-// command then carries that upgrade's ID, so it also fails with a conflict if the upgrade is replaced later.
-func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, error) {
+// lookForTarget returns the records, and the run that the request means, or nil. It fails if a named run is not on
+// record. Each command then carries that run's ID, so it also fails with a conflict if the run is replaced later.
+func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, *model.Upgrade, error) {
 	p, err := s.Look()
-	p = p.Targeted(ctx)
+	p, up := p.Targeted(ctx)
 	switch {
 	case err != nil:
 	case p.Staging != nil:
 		err = target.Check(ctx, p.Staging.Archive)
-	case p.Record() != nil:
-		err = target.CheckRun(ctx, p.Record())
+	case p.OrRelease(up) != nil:
+		err = target.CheckRun(ctx, p.OrRelease(up))
 	}
 	if err != nil {
-		return p, err
+		return p, up, err
 	}
-	return p, checkConfirmed(ctx, p)
+	return p, up, checkConfirmed(ctx, p, p.OrRelease(up))
 }
 
-// current is like lookForTarget, but fails if there is no upgrade.
-func (s *Service) current(ctx context.Context) (ledger.Picture, error) {
-	p, err := s.lookForTarget(ctx)
-	if err == nil && p.Upgrade == nil {
+// current is like lookForTarget, but fails if there is no run.
+func (s *Service) current(ctx context.Context) (ledger.Picture, *model.Upgrade, error) {
+	p, up, err := s.lookForTarget(ctx)
+	if err == nil && up == nil {
 		err = report.RefuseAbsent(p)
 	}
-	return p, err
+	return p, up, err
 }
 
 // explainConflict turns a conflict into a message for the user.

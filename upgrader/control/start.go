@@ -22,7 +22,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.lookForTarget(ctx)
+	p, up, err := s.lookForTarget(ctx)
 	if err != nil {
 		return err
 	}
@@ -30,19 +30,19 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if later {
 		extent = OnlyRecords // the other checks run at the scheduled time
 	}
-	options, found, err := s.Checker.Obstacles(ctx, p, o, extent)
+	options, found, err := s.Checker.Obstacles(ctx, p, up, o, extent)
 	if err == nil {
 		err = preflight.Refuse(found)
 	}
-	if err != nil || InProgress(p) {
+	if err != nil || InProgress(up) {
 		return err
 	}
 	if later {
-		return s.schedule(ctx, p, options, o.At, by)
+		return s.schedule(ctx, p, up, options, o.At, by)
 	}
-	err = s.start(ctx, p, options, by, found)
+	err = s.start(ctx, p, up, options, by, found)
 	if errors.Is(err, fsm.ErrConflict) {
-		return s.afterLostRace(p, o)
+		return s.afterLostRace(up.ID, o)
 	}
 	return err
 }
@@ -50,39 +50,39 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 // Continue resumes a paused run, or repeats a failed one with its options. body may hold the options exclude and ignore
 // for the repetition.
 func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
-	p, err := s.current(ctx)
+	p, up, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
-	o, err := RequestAgain(p.Upgrade, body)
+	o, err := RequestAgain(up, body)
 	if err != nil {
 		return err
 	}
-	if !Repeatable(p.Upgrade) {
+	if !Repeatable(up) {
 		for _, name := range o.Options.Ignore {
-			if name != model.IgnoreAlerts && slices.Contains(p.Upgrade.Options.Ignore, name) {
+			if name != model.IgnoreAlerts && slices.Contains(up.Options.Ignore, name) {
 				continue
 			}
-			if err := s.accept(ctx, p, name, by); err != nil {
+			if err := s.accept(ctx, p, up, name, by); err != nil {
 				return err
 			}
 		}
 		return s.Resume(ctx, by)
 	}
-	options, found, err := s.Checker.Obstacles(ctx, p, o, Quickly)
+	options, found, err := s.Checker.Obstacles(ctx, p, up, o, Quickly)
 	if err != nil {
 		return err
 	}
 	if err := preflight.Refuse(found); err != nil {
 		return err
 	}
-	return explainConflict(s.start(ctx, p, options, by, found), "repeated")
+	return explainConflict(s.start(ctx, p, up, options, by, found), "repeated")
 }
 
 // start proposes the start. accepted holds the findings that do not refuse it.
-func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, by string, accepted []model.Finding) error {
-	c := fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: RowsFor(p, o),
-		Note: FirstNote(p, o, by) + AcceptedFindings(by, accepted)}
+func (s *Service) start(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, by string, accepted []model.Finding) error {
+	c := fsm.UpgradeStart{ID: up.ID, Options: o, Members: RowsFor(p, up, o),
+		Note: FirstNote(p, up, o, by) + AcceptedFindings(by, accepted)}
 	if p.Cluster.Level >= fsm.WayBackLevel {
 		c.By = by
 	}
@@ -91,16 +91,16 @@ func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, 
 
 // afterLostRace handles a start that conflicted with a concurrent request. It returns no error if
 // that request was an equivalent start.
-func (s *Service) afterLostRace(before ledger.Picture, o StartRequest) error {
+func (s *Service) afterLostRace(id string, o StartRequest) error {
 	p, err := s.Look()
 	if err != nil {
 		return err
 	}
-	p = p.For(p.ByID(before.Upgrade.ID))
-	if !InProgress(p) {
+	up := p.ByID(id)
+	if !InProgress(up) {
 		return explainConflict(fsm.ErrConflict, "started")
 	}
-	_, found := CheckAgainstRecords(p, s.Cluster.Voters(), o)
+	_, found := CheckAgainstRecords(p, up, s.Cluster.Voters(), o)
 	return preflight.Refuse(found)
 }
 

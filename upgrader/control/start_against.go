@@ -16,24 +16,27 @@ import (
 
 const findingMaintenance = "maintenance"
 
-// Inspectable returns p adjusted for checking the next upgrade: a finished upgrade counts as the running
-// release.
-func Inspectable(p ledger.Picture) ledger.Picture {
-	if p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished {
-		p.Release, p.Upgrade = p.Daemon().Record(), nil
+// Inspectable returns the records and the run for a check of the next upgrade: a finished upgrade counts as the running
+// release, and leaves no run.
+func Inspectable(p ledger.Picture, up *model.Upgrade) (ledger.Picture, *model.Upgrade) {
+	if up == nil || up.Phase != model.PhaseFinished {
+		return p, up
 	}
-	return p
+	if kind.Of(up).MovesCluster {
+		p.Release = up
+	}
+	p.Runs = p.Beside(up)
+	return p, nil
 }
 
 // InProgress reports whether an upgrade is running.
-func InProgress(p ledger.Picture) bool {
-	return p.Upgrade != nil && p.Upgrade.Phase.Status() == "working"
+func InProgress(up *model.Upgrade) bool {
+	return up != nil && up.Phase.Status() == "working"
 }
 
 // CheckAgainstRecords returns the effective options of a start, and the findings that follow from the records alone. If
 // no voters are given, it skips the quorum check.
-func CheckAgainstRecords(p ledger.Picture, voters []string, o StartRequest) (model.Options, []model.Finding) {
-	up := p.Upgrade
+func CheckAgainstRecords(p ledger.Picture, up *model.Upgrade, voters []string, o StartRequest) (model.Options, []model.Finding) {
 	switch {
 	case up == nil, p.Staging != nil && up.Phase == model.PhaseFinished && up.Completed:
 		what, remedy := report.Absent(p)
@@ -53,11 +56,11 @@ func CheckAgainstRecords(p ledger.Picture, voters []string, o StartRequest) (mod
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished",
 			"unstage it with `theseus system upgrade unstage`, then stage another package")}
 	}
-	options, found := o.resolve(p)
+	options, found := o.resolve(p, up)
 	if options.Beside() && preflight.Refuse(found) != nil {
 		return options, found
 	}
-	if InProgress(p) {
+	if InProgress(up) {
 		return options, append(found, checkWhileRunning(up, o, options)...)
 	}
 	found = append(found, checkRollingBack(up)...)
@@ -65,27 +68,27 @@ func CheckAgainstRecords(p ledger.Picture, voters []string, o StartRequest) (mod
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
-	if p.Maintenance != nil && !options.Beside() {
-		found = append(found, preflight.Hard(findingMaintenance, report.MaintenanceText(p), ""))
+	if m := p.OldestMaintenance(); m != nil && !options.Beside() {
+		found = append(found, preflight.Hard(findingMaintenance, report.MaintenanceText(p, m), ""))
 	}
 	if kind.Of(up).RestartsMember {
-		found = append(found, checkQuorum(p, voters, options.Exclude)...)
+		found = append(found, checkQuorum(p, up, voters, options.Exclude)...)
 	}
-	found = slices.Concat(found, checkBeside(p, options), IneffectiveOptions(p, options))
-	options, ofClusters := checkClusters(p, options)
-	options, ofHolds := checkHolds(p, options, o)
-	return options, slices.Concat(found, ofClusters, ofHolds, checkApproval(p, options))
+	found = slices.Concat(found, checkBeside(p, up, options), IneffectiveOptions(p, up, options))
+	options, ofClusters := checkClusters(p, up, options)
+	options, ofHolds := checkHolds(p, up, options, o)
+	return options, slices.Concat(found, ofClusters, ofHolds, checkApproval(p, up, options))
 }
 
-// resolve returns the options of a request for the run in p, with IDs in place of names and selectors.
-func (o StartRequest) resolve(p ledger.Picture) (model.Options, []model.Finding) {
+// resolve returns the options of a request for a run, with IDs in place of names and selectors.
+func (o StartRequest) resolve(p ledger.Picture, up *model.Upgrade) (model.Options, []model.Finding) {
 	options, found := o.Options, aboveLevel(o.Options, p.Cluster)
-	if !kind.Of(p.Upgrade).CanRevert && !o.has("soak") {
+	if !kind.Of(up).CanRevert && !o.has("soak") {
 		options.Soak = 0
 	}
-	ids, unknown := excluded(p, o.Exclude)
+	ids, unknown := excluded(p, up, o.Exclude)
 	options.Exclude = ids
-	options, unmatched := selectHosts(p, options)
+	options, unmatched := selectHosts(p, up, options)
 	return options, slices.Concat(found, unknown, unmatched)
 }
 
@@ -113,7 +116,7 @@ func checkWhileRunning(up *model.Upgrade, o StartRequest, options model.Options)
 
 // checkRollingBack returns a finding while a rollback or a member's revert is in progress.
 func checkRollingBack(up *model.Upgrade) []model.Finding {
-	if up.Phase != model.PhaseReverting && up.Rollback == "" && (up.Turn == nil || InProgress(ledger.Picture{Upgrade: up})) {
+	if up.Phase != model.PhaseReverting && up.Rollback == "" && (up.Turn == nil || InProgress(up)) {
 		return nil
 	}
 	return []model.Finding{preflight.Hard(preflight.RollingBack, kind.Of(up).Name(up.Archive)+" is being rolled back", report.Hint(up)+" and try again when that has ended")}
@@ -145,25 +148,25 @@ func Undoable(up *model.Upgrade) []model.Finding {
 }
 
 // NoWayBack returns a finding if the upgrade cannot be rolled back.
-func NoWayBack(p ledger.Picture) []model.Finding {
-	why := report.BoundText(p)
+func NoWayBack(p ledger.Picture, up *model.Upgrade) []model.Finding {
+	why := report.BoundText(p, up)
 	if why == "" {
 		return nil
 	}
-	return []model.Finding{{Name: preflight.Rollback, Severity: model.Advice, What: "the upgrade to " + p.Upgrade.Archive.Version + " cannot be rolled back: " + why,
-		Remedy: "take a backup, or remove the members named there with `theseus system ha remove NAME`, and let them join again with " + p.Upgrade.From}}
+	return []model.Finding{{Name: preflight.Rollback, Severity: model.Advice, What: "the upgrade to " + up.Archive.Version + " cannot be rolled back: " + why,
+		Remedy: "take a backup, or remove the members named there with `theseus system ha remove NAME`, and let them join again with " + up.From}}
 }
 
 // excluded resolves a run's exclusions to IDs, with findings for bad names. If names is nil, the exclusions
 // of the previous run or the staging apply.
-func excluded(p ledger.Picture, names []string) (ids []string, found []model.Finding) {
+func excluded(p ledger.Picture, up *model.Upgrade, names []string) (ids []string, found []model.Finding) {
 	if names == nil {
-		ids = lists.Without(p.Upgrade.Options.Exclude, func(id string) bool { return p.Members[id].ID == "" })
+		ids = lists.Without(up.Options.Exclude, func(id string) bool { return p.Members[id].ID == "" })
 	}
 	for _, text := range names {
 		m, known := p.Named(text)
 		if !known {
-			noun, list := partsOf(p)
+			noun, list := partsOf(p, up)
 			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no %s %q", noun, text),
 				"`"+list+"` lists the "+noun+"s"))
 		} else if !slices.Contains(ids, m.ID) {
@@ -173,16 +176,16 @@ func excluded(p ledger.Picture, names []string) (ids []string, found []model.Fin
 	return ids, found
 }
 
-// partsOf returns the word for one participant of p's run, and the command that lists them.
-func partsOf(p ledger.Picture) (noun, list string) {
-	if kind.Of(p.Upgrade).TakesHost {
+// partsOf returns the word for one participant of a run, and the command that lists them.
+func partsOf(p ledger.Picture, up *model.Upgrade) (noun, list string) {
+	if kind.Of(up).TakesHost {
 		return "host", "theseus host list"
 	}
 	return "member", "theseus system ha peers"
 }
 
 // checkQuorum returns a finding if the exclusions leave too few voters.
-func checkQuorum(p ledger.Picture, voters, exclude []string) []model.Finding {
+func checkQuorum(p ledger.Picture, up *model.Upgrade, voters, exclude []string) []model.Finding {
 	left, quorum := 0, len(voters)/2+1
 	for _, id := range voters {
 		if !slices.Contains(exclude, id) {
@@ -192,7 +195,7 @@ func checkQuorum(p ledger.Picture, voters, exclude []string) []model.Finding {
 	if len(exclude) == 0 || len(voters) == 0 || left >= quorum {
 		return nil
 	}
-	noun, _ := partsOf(p)
+	noun, _ := partsOf(p, up)
 	return []model.Finding{preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: without %s, only %d of %d voters are left, but a quorum needs %d",
 		strings.Join(report.Names(p, exclude), ", "), left, len(voters), quorum), "exclude fewer "+noun+"s")}
 }

@@ -14,24 +14,24 @@ import (
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
-// Admit checks a new run against the others on record. p.Upgrade is the new run. The returned Picture lacks the runs that
+// Admit checks a new run against the others on record. The returned Picture lacks the runs that
 // it replaces, and beside holds the IDs of the open runs that it may join.
-func Admit(p ledger.Picture, o StartRequest) (_ ledger.Picture, beside []string, err error) {
-	up := *p.Upgrade
+func Admit(p ledger.Picture, run *model.Upgrade, o StartRequest) (_ ledger.Picture, beside []string, err error) {
+	up := *run
 	var found []model.Finding
-	up.Options, found = o.resolve(p)
-	up.Members = RowsFor(p, up.Options)
+	up.Options, found = o.resolve(p, run)
+	up.Members = RowsFor(p, run, up.Options)
 	if up.Options.Beside() && preflight.Refuse(found) != nil {
 		return p, nil, nil // the hosts are unknown; CheckAgainstRecords reports these findings
 	}
 	if p.Staging != nil && !up.Options.Beside() {
-		return p, nil, RefuseUnlessIdle(p)
+		return p, nil, refuseStaging(p.Staging)
 	}
-	if err := RefuseUnlessIdle(ledger.Picture{Release: p.Release}); err != nil {
+	if err := RefuseOpen(p.Release); err != nil {
 		return p, nil, err
 	}
-	p.Others = lists.Without(p.Others, func(old *model.Upgrade) bool { return fsm.Replaces(&up, old) })
-	for _, old := range p.Others {
+	p.Runs = lists.Without(p.Beside(run), func(old *model.Upgrade) bool { return fsm.Replaces(&up, old) })
+	for _, old := range p.Beside(run) {
 		if err := refuseBeside(p, &up, old); err != nil {
 			return p, nil, err
 		}
@@ -86,15 +86,15 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	if !bars {
 		return nil
 	}
-	return RefuseUnlessIdle(ledger.Picture{Upgrade: old})
+	return RefuseOpen(old)
 }
 
 // checkBeside returns a finding for each run that bars a start with these options.
-func checkBeside(p ledger.Picture, o model.Options) (found []model.Finding) {
-	up := *p.Upgrade
-	for _, old := range p.Others {
+func checkBeside(p ledger.Picture, run *model.Upgrade, o model.Options) (found []model.Finding) {
+	up := *run
+	for _, old := range p.Beside(run) {
 		up.Options = o
-		up.Members = RowsFor(p, o)
+		up.Members = RowsFor(p, run, o)
 		if err := refuseBeside(p, &up, old); err != nil {
 			found = append(found, preflight.Hard(preflight.UnderWay, err.Error(), ""))
 		}

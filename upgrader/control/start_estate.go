@@ -18,8 +18,8 @@ import (
 )
 
 // selectHosts resolves the selectors in o.
-func selectHosts(p ledger.Picture, o model.Options) (model.Options, []model.Finding) {
-	o = withEarlierHosts(o, p.Upgrade)
+func selectHosts(p ledger.Picture, up *model.Upgrade, o model.Options) (model.Options, []model.Finding) {
+	o = withEarlierHosts(o, up)
 	var found []model.Finding
 	resolve := func(name string, ids []string) []string {
 		if o.More[name] == "" || ids != nil {
@@ -36,9 +36,9 @@ func selectHosts(p ledger.Picture, o model.Options) (model.Options, []model.Find
 	if len(found) > 0 {
 		return o, found
 	}
-	rows := RowsFor(p, o)
+	rows := RowsFor(p, up, o)
 	o.First = lists.Without(o.First, func(id string) bool { return !hasRow(rows, id) })
-	if name, why := uselessHostOption(p, o, rows); why != "" {
+	if name, why := uselessHostOption(p, up, o, rows); why != "" {
 		return o, []model.Finding{preflight.Hard(preflight.Options, "run option "+name+": "+why, "")}
 	}
 	return o, nil
@@ -76,10 +76,10 @@ func with(o model.Options, name, value string) model.Options {
 }
 
 // uselessHostOption returns the first host option that cannot have its effect, with the cause and the remedy.
-func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress) (name, why string) {
-	up, k := p.Upgrade, kind.Of(p.Upgrade)
+func uselessHostOption(p ledger.Picture, up *model.Upgrade, o model.Options, rows []model.Progress) (name, why string) {
+	k := kind.Of(up)
 	for _, name := range option.Selection() {
-		if why, remedy := startRefusal(p, o, name); why != "" {
+		if why, remedy := startRefusal(p, up, o, name); why != "" {
 			return name, why + ": " + remedy
 		}
 	}
@@ -106,13 +106,13 @@ func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress)
 
 // checkClusters returns findings for instances that have changed their cluster, and for an upgrade that would cross
 // clusters with steps that are meant for one. Waves too are for one whole cluster; otherwise hosts go one at a time.
-func checkClusters(p ledger.Picture, o model.Options) (model.Options, []model.Finding) {
-	if kind.Of(p.Upgrade).MovesCluster {
+func checkClusters(p ledger.Picture, run *model.Upgrade, o model.Options) (model.Options, []model.Finding) {
+	if kind.Of(run).MovesCluster {
 		return o, nil
 	}
-	up := *p.Upgrade
-	up.Members = RowsFor(p, o)
-	found := append(movedInstances(p, o, up.Members), checkPeers(p, o, up.Members)...)
+	up := *run
+	up.Members = RowsFor(p, run, o)
+	found := append(movedInstances(p, o, up.Members), checkPeers(p, run, o, up.Members)...)
 	for _, b := range up.Archive.Services {
 		clusters, whole := 0, true
 		for _, g := range lease.Clusters(p.Members) {

@@ -17,7 +17,7 @@ import (
 
 // checkHolds returns a finding for each blackout and each source of alerts that would hold a run. The options gain the alerts that
 // the request accepts.
-func checkHolds(p ledger.Picture, o model.Options, q StartRequest) (_ model.Options, found []model.Finding) {
+func checkHolds(p ledger.Picture, up *model.Upgrade, o model.Options, q StartRequest) (_ model.Options, found []model.Finding) {
 	if p.Holds.Empty() {
 		return o, nil
 	}
@@ -28,7 +28,7 @@ func checkHolds(p ledger.Picture, o model.Options, q StartRequest) (_ model.Opti
 	if w, err := timetext.ParseWindow(o.Window); err == nil {
 		begins = w.Next(begins)
 	}
-	holds := p.HoldsOnStart(strict, begins)
+	holds := p.HoldsOnStart(up, strict, begins)
 	if slices.Contains(o.Ignore, model.IgnoreAlerts) {
 		o.Alerts = lease.AcceptedAlerts(o, holds)
 	}
@@ -45,15 +45,15 @@ func checkHolds(p ledger.Picture, o model.Options, q StartRequest) (_ model.Opti
 }
 
 // checkApproval returns a finding for each host that a patch would take past the approval which its schedule requires.
-func checkApproval(p ledger.Picture, o model.Options) (found []model.Finding) {
-	if !patch.Updates(p.Upgrade) {
+func checkApproval(p ledger.Picture, up *model.Upgrade, o model.Options) (found []model.Finding) {
+	if !patch.Updates(up) {
 		return nil
 	}
-	own := p.Upgrade.Archive.Hosts.Scheduled
+	own := up.Archive.Hosts.Scheduled
 	asks := o.RequiresApproval() || own != nil && own.RequireApproval
 	for _, s := range p.Approving {
 		_, guarded := label.Scheduled(s, p.Members, p.Labels)
-		for _, row := range RowsFor(p, o) {
+		for _, row := range RowsFor(p, up, o) {
 			if !slices.Contains(guarded, row.ID) || rollout.Finished(row) || asks && !slices.Contains(o.First, row.ID) {
 				continue
 			}

@@ -5,19 +5,18 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
-	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// RefuseUnlessIdle returns an error if a staging or an uncompleted upgrade prevents a run that has no package.
-func RefuseUnlessIdle(p ledger.Picture) error {
-	up := p.Record()
-	switch {
-	case p.Staging != nil:
-		return model.Problemf(model.Conflict, "%s is being staged: wait for that upgrade, or unstage it", p.Staging.Archive.Title())
-	case up == nil, up.Completed:
+// RefuseOpen returns the error for a start that up prevents, or nil if up is nil or completed.
+func RefuseOpen(up *model.Upgrade) error {
+	if up == nil || up.Completed {
 		return nil
 	}
 	return barred{refuseFor(up), up}
+}
+
+func refuseStaging(s *model.Staging) error {
+	return model.Problemf(model.Conflict, "%s is being staged: wait for that upgrade, or unstage it", s.Archive.Title())
 }
 
 // barred is a refusal with the run that causes it.

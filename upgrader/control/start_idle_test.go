@@ -5,10 +5,9 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestRefuseUnlessIdle_Remedy(t *testing.T) {
+func TestRefuseOpen_Remedy(t *testing.T) {
 	for phase, want := range map[model.Phase]string{
 		model.PhaseFailed:   "`theseus system upgrade unstage`, and repeat this command",
 		model.PhaseRolling:  "wait for its end",
@@ -16,7 +15,7 @@ func TestRefuseUnlessIdle_Remedy(t *testing.T) {
 		model.PhaseStaged:   "start it",
 	} {
 		for _, restart := range []bool{true, false} {
-			if err := RefuseUnlessIdle(ledger.Picture{Upgrade: &model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}}}); err == nil || !strings.Contains(err.Error(), want) {
+			if err := RefuseOpen(&model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}}); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", phase, err, want)
 			}
 		}

@@ -16,15 +16,15 @@ import (
 )
 
 // FirstNote returns the first transcript line of a run.
-func FirstNote(p ledger.Picture, o model.Options, by string) string {
+func FirstNote(p ledger.Picture, up *model.Upgrade, o model.Options, by string) string {
 	verb := rollout.NoteStarted
-	if p.Upgrade.Runs > 0 {
+	if up.Runs > 0 {
 		verb += " again"
 	}
-	from, to := service.Versions(p.Upgrade)
+	from, to := service.Versions(up)
 	note := fmt.Sprintf("%s by %s: %s, %s per member, probation %s",
-		verb, by, kind.Of(p.Upgrade).Change(p.Upgrade.Archive, p.Cluster.Version, from, to), timetext.Span(o.Deadline), timetext.Span(o.Probation))
-	if only := kind.Of(p.Upgrade).Only(p.Upgrade.Archive); len(only) > 0 {
+		verb, by, kind.Of(up).Change(up.Archive, p.Cluster.Version, from, to), timetext.Span(o.Deadline), timetext.Span(o.Probation))
+	if only := kind.Of(up).Only(up.Archive); len(only) > 0 {
 		note += ", only " + strings.Join(report.Names(p, only), ", ")
 	}
 	for _, name := range option.Selection() {
@@ -41,7 +41,7 @@ func FirstNote(p ledger.Picture, o model.Options, by string) string {
 	}
 	if limit := o.More[model.OptionMaxUnavailable]; limit != "" {
 		note += ", max-unavailable " + limit
-		if strings.HasSuffix(limit, "%") && kind.Of(p.Upgrade).RestartsMember {
+		if strings.HasSuffix(limit, "%") && kind.Of(up).RestartsMember {
 			note += fmt.Sprintf(" (%d of %d members)", manifest.Unavailable(limit, len(p.Members)), len(p.Members))
 		}
 	}
@@ -60,32 +60,32 @@ func FirstNote(p ledger.Picture, o model.Options, by string) string {
 	if len(o.Exclude) > 0 {
 		note += "; leaves out " + strings.Join(report.Names(p, o.Exclude), ", ")
 	}
-	if kind.Of(p.Upgrade).TakesHost {
+	if kind.Of(up).TakesHost {
 		return note
 	}
 	if len(o.Exclude) > 0 {
 		note += ", which completion waits for"
 	}
-	return note + "; " + completionText(p, o)
+	return note + "; " + completionText(p, up, o)
 }
 
 // completionText says how a run with these options is completed, and until when it can
 // be rolled back.
-func completionText(p ledger.Picture, o model.Options) string {
-	if point := report.PointOf(p.Upgrade); point != nil {
+func completionText(p ledger.Picture, up *model.Upgrade, o model.Options) string {
+	if point := report.PointOf(up); point != nil {
 		before := "does not wait"
 		switch {
 		case point.Passed != "":
 			return "is past its point of no return"
 		case o.Hold:
 			before = "waits for `theseus system upgrade complete`"
-		case o.Soak > 0 && !service.StartsAtPoint(p.Upgrade):
+		case o.Soak > 0 && !service.StartsAtPoint(up):
 			before = "soaks for " + timetext.Span(o.Soak)
 		}
 		return before + " before its point of no return: " + strings.Join(point.When, ", ")
 	}
 	back := "can be rolled back until then"
-	if why := report.BoundText(p); why != "" {
+	if why := report.BoundText(p, up); why != "" {
 		back = "cannot be rolled back (" + why + ")"
 	}
 	switch {

@@ -28,13 +28,13 @@ func differingOptions(a, b model.Options) (names []string) {
 
 // IneffectiveOptions returns findings for options that can have no effect on this upgrade, so that they are not
 // silently ignored.
-func IneffectiveOptions(p ledger.Picture, o model.Options) (found []model.Finding) {
+func IneffectiveOptions(p ledger.Picture, run *model.Upgrade, o model.Options) (found []model.Finding) {
 	add := func(option, why, remedy string) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
-	up, k := service.ShownPass(p.Upgrade), kind.Of(p.Upgrade)
+	up, k := service.ShownPass(run), kind.Of(run)
 	for _, opt := range option.Table {
-		if why, remedy := startRefusal(p, o, opt.Name); why != "" && opt.Group != option.Selecting { // see selectHosts
+		if why, remedy := startRefusal(p, run, o, opt.Name); why != "" && opt.Group != option.Selecting { // see selectHosts
 			add(opt.Name, why, remedy)
 		}
 	}
@@ -58,7 +58,7 @@ func IneffectiveOptions(p ledger.Picture, o model.Options) (found []model.Findin
 	if o.Stall > 0 && (o.Mode == model.ModeBackground || a.OfServices() || !slices.ContainsFunc(a.Migrations, moves)) {
 		add("stall", "no migration of "+k.Name(a)+" blocks other writes", "leave it out")
 	}
-	if why := report.BoundText(p); o.OnFailure == model.OnFailureRollback && why != "" {
+	if why := report.BoundText(p, run); o.OnFailure == model.OnFailureRollback && why != "" {
 		add("onFailure", k.Name(a)+" cannot be rolled back: "+why, "leave it out")
 	}
 	toGo := 0
@@ -82,13 +82,13 @@ func IneffectiveOptions(p ledger.Picture, o model.Options) (found []model.Findin
 	return found
 }
 
-// startRefusal explains why an option in o.More has no effect on p's run. why is "" if the option is absent or effective.
-func startRefusal(p ledger.Picture, o model.Options, name string) (why, remedy string) {
+// startRefusal explains why an option in o.More has no effect on a run. why is "" if the option is absent or effective.
+func startRefusal(p ledger.Picture, up *model.Upgrade, o model.Options, name string) (why, remedy string) {
 	if o.More[name] == "" {
 		return "", ""
 	}
-	if why, remedy := option.Named(name).Refusal(kind.Noun(p.Upgrade)); why != "" {
+	if why, remedy := option.Named(name).Refusal(kind.Noun(up)); why != "" {
 		return why, remedy
 	}
-	return kind.Of(p.Upgrade).Refuses(p.Upgrade.Archive, p.Members, name, o.More[name])
+	return kind.Of(up).Refuses(up.Archive, p.Members, name, o.More[name])
 }

@@ -13,14 +13,14 @@ import (
 )
 
 // checkPeers returns findings for the clusters of which a run could stop more instances than their groups show.
-func checkPeers(p ledger.Picture, o model.Options, rows []model.Progress) (found []model.Finding) {
+func checkPeers(p ledger.Picture, up *model.Upgrade, o model.Options, rows []model.Progress) (found []model.Finding) {
 	inRun := map[string]bool{}
 	for _, row := range rows {
 		inRun[row.ID] = true
 	}
-	wholeHosts := kind.Of(p.Upgrade).TakesHost
+	wholeHosts := kind.Of(up).TakesHost
 	for _, g := range lease.Clusters(p.Members) {
-		if !wholeHosts && !slices.ContainsFunc(p.Upgrade.Archive.Services, func(b model.ServiceBuild) bool { return g.Has(b.Name) }) {
+		if !wholeHosts && !slices.ContainsFunc(up.Archive.Services, func(b model.ServiceBuild) bool { return g.Has(b.Name) }) {
 			continue
 		}
 		strays := g.Strays(p.Members)

@@ -29,12 +29,12 @@ func TestCheckClusters_Peers(t *testing.T) {
 		"two of three on one host": {etcd("b", "c"), model.Options{}, model.Soft},
 	} {
 		patch := &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
-		p := ledger.Picture{Upgrade: patch, Members: map[string]model.Member{
+		p := ledger.Picture{Runs: []*model.Upgrade{patch}, Members: map[string]model.Member{
 			"n1": {ID: "n1", Services: etcd("a")},
 			"n2": {ID: "n2", Services: c.n2, PeerAddresses: []string{"192.0.2.2"}},
 			"n3": {ID: "n3"},
 		}}
-		_, found := checkClusters(p, c.options)
+		_, found := checkClusters(p, p.Default(), c.options)
 		var got model.Severity
 		for _, f := range found {
 			got += f.Severity

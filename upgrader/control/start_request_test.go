@@ -89,7 +89,7 @@ func TestRunOptions(t *testing.T) {
 
 // fourMembers returns a cluster of three voters and an observer.
 func fourMembers(before ...string) ledger.Picture {
-	p := ledger.Picture{Upgrade: &model.Upgrade{Options: model.Options{Exclude: before}}, Members: map[string]model.Member{}}
+	p := ledger.Picture{Runs: []*model.Upgrade{{Options: model.Options{Exclude: before}}}, Members: map[string]model.Member{}}
 	for _, n := range []string{"1", "2", "3", "4"} {
 		p.Members["id"+n] = model.Member{ID: "id" + n, Name: "n" + n, Observer: n == "4"}
 	}
@@ -115,8 +115,8 @@ func TestExclude_MustLeaveQuorum(t *testing.T) {
 		{nil, []string{"n1", "n2", "n3", "n4"}, nil, "0 of 3 voters"},
 	} {
 		p := fourMembers(c.before...)
-		got, found := excluded(p, c.givenNames)
-		err := preflight.Refuse(append(found, checkQuorum(p, voters, got)...))
+		got, found := excluded(p, p.Default(), c.givenNames)
+		err := preflight.Refuse(append(found, checkQuorum(p, p.Default(), voters, got)...))
 		if c.refusal == "" {
 			if err != nil || !slices.Equal(got, c.want) {
 				t.Errorf("%v after %v: %v, %v, want %v", c.givenNames, c.before, got, err, c.want)
@@ -154,18 +154,18 @@ func TestParse_IgnoreAcceptsOnlyKnownFindings(t *testing.T) {
 }
 
 func TestNote_MentionsForce(t *testing.T) {
-	p := ledger.Picture{Upgrade: &model.Upgrade{}}
+	p := ledger.Picture{Runs: []*model.Upgrade{{}}}
 	for _, forced := range []bool{false, true} {
-		if note := FirstNote(p, model.Options{Force: forced}, "admin"); strings.Contains(note, "--force") != forced {
+		if note := FirstNote(p, p.Default(), model.Options{Force: forced}, "admin"); strings.Contains(note, "--force") != forced {
 			t.Errorf("forced: %t, and it says %s", forced, note)
 		}
 	}
 }
 
 func TestNote_CountsPercentage(t *testing.T) {
-	p := ledger.Picture{Upgrade: &model.Upgrade{}, Members: map[string]model.Member{"a": {}, "b": {}, "c": {}, "d": {}, "e": {}, "f": {}}}
+	p := ledger.Picture{Runs: []*model.Upgrade{{}}, Members: map[string]model.Member{"a": {}, "b": {}, "c": {}, "d": {}, "e": {}, "f": {}}}
 	o := model.Options{More: map[string]string{model.OptionMaxUnavailable: "25%"}}
-	if note := FirstNote(p, o, "admin"); !strings.Contains(note, "max-unavailable 25% (1 of 6 members)") {
+	if note := FirstNote(p, p.Default(), o, "admin"); !strings.Contains(note, "max-unavailable 25% (1 of 6 members)") {
 		t.Errorf("it says %s", note)
 	}
 }
@@ -183,9 +183,9 @@ func TestIgnore_SuggestsName(t *testing.T) {
 
 func TestExclude_NamesHosts(t *testing.T) {
 	p := fourMembers()
-	p.Upgrade.Archive.Hosts = &model.HostRun{Patch: true}
-	ids, found := excluded(p, []string{"n9", "n2", "n3"})
-	text := fmt.Sprint(found, checkQuorum(p, []string{"id1", "id2", "id3"}, ids))
+	p.Default().Archive.Hosts = &model.HostRun{Patch: true}
+	ids, found := excluded(p, p.Default(), []string{"n9", "n2", "n3"})
+	text := fmt.Sprint(found, checkQuorum(p, p.Default(), []string{"id1", "id2", "id3"}, ids))
 	for _, want := range []string{`there is no host "n9"`, "`theseus host list`", "exclude fewer hosts"} {
 		if !strings.Contains(text, want) || strings.Contains(text, "member") {
 			t.Errorf("got %s, want %q and no member", text, want)

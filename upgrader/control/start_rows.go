@@ -12,9 +12,9 @@ func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Pro
 	return rollout.RowsOf(before, p.Members, p.Origin, exclude, ledger.Stamp())
 }
 
-// RowsFor returns the rows for a start of p's run with these options.
-func RowsFor(p ledger.Picture, o model.Options) []model.Progress {
-	up := *p.Upgrade
+// RowsFor returns the rows for a start of a run with these options.
+func RowsFor(p ledger.Picture, run *model.Upgrade, o model.Options) []model.Progress {
+	up := *run
 	up.Options = o
 	return Rows(p, &up, o.Exclude)
 }

@@ -170,8 +170,8 @@ func TestStart_NoteDescribesCompletion(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got += strings.Join(p.Upgrade.Transcript, " "); !strings.Contains(got, c.want) || p.Upgrade.Options.Soak != c.soak {
-			t.Errorf("%s: %s, soak %s", c.body, got, p.Upgrade.Options.Soak)
+		if got += strings.Join(p.Default().Transcript, " "); !strings.Contains(got, c.want) || p.Default().Options.Soak != c.soak {
+			t.Errorf("%s: %s, soak %s", c.body, got, p.Default().Options.Soak)
 		}
 	}
 }

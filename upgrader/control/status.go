@@ -35,7 +35,7 @@ type Status struct {
 	// Calls returns the reasons why patching needs a person. It may be nil.
 	Calls func(now time.Time) ([]model.OperatorCall, error)
 	// Companions names the other units that an upgrade of services stops. It may be nil.
-	Companions func(ledger.Picture) []string
+	Companions func(ledger.Picture, *model.Upgrade) []string
 
 	mu       sync.Mutex          // guards rendered
 	rendered map[string]rendered // by the name of the run; "" is the tracking profile
@@ -90,7 +90,7 @@ func (r *Status) Runs(withHistory bool) ([]model.Run, error) {
 		return nil, err
 	}
 	p.NoLeader = r.Cluster.NoLeader()
-	if p, err = report.WithAlarms(p, r.Records, r.Calls, p.Runs()...); err != nil {
+	if p, err = report.WithAlarms(p, r.Records, r.Calls, p.Runs...); err != nil {
 		return nil, err
 	}
 	var past []model.Upgrade
@@ -126,36 +126,36 @@ func (r *Status) render(name string, unable map[string]string, noLeader string) 
 	if err != nil {
 		return model.Profile{}, err
 	}
+	p, up := p.Targeted(target.With(context.Background(), name))
 	if name != "" {
-		if err := target.CheckUnique(name, p.Runs()); err != nil {
+		if err := target.CheckUnique(name, p.Runs); err != nil {
 			return model.Profile{}, err
 		}
-		p = p.Targeted(target.With(context.Background(), name))
-		if p.Upgrade == nil || !target.Names(name, p.Upgrade) {
+		if up == nil || !target.Names(name, up) {
 			return r.renderPast(p, name)
 		}
 	}
-	if p.Upgrade == nil {
+	if up == nil {
 		return model.Profile{}, report.RefuseAbsent(p)
 	}
 	if p, err = r.forDisplay(p, unable); err != nil {
 		return model.Profile{}, err
 	}
 	p.NoLeader = noLeader
-	if p, err = r.forRun(p, p.Upgrade); err != nil {
+	if p, err = r.forRun(p, up); err != nil {
 		return model.Profile{}, err
 	}
-	run := report.View(p)
-	if run.ExpectedEnd, err = r.expected(p); err != nil {
+	run := report.View(p, up)
+	if run.ExpectedEnd, err = r.expected(p, up); err != nil {
 		return model.Profile{}, err
 	}
-	run.Actions = append([]view.Action{}, actions(p, r.Cluster.Voters())...)
-	run.Confirm = report.States(p, run.Actions)
+	run.Actions = append([]view.Action{}, actions(p, up, r.Cluster.Voters())...)
+	run.Confirm = report.States(p, up, run.Actions)
 	profile := run.Profile()
-	if len(p.Upgrade.Archive.Migrations) == 0 {
+	if len(up.Archive.Migrations) == 0 {
 		return profile, nil
 	}
-	profile.Params["migration"], err = r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.Upgrade })
+	profile.Params["migration"], err = r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.ByID(up.ID) })
 	return profile, err
 }
 
@@ -175,12 +175,11 @@ func (r *Status) Issues() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Upgrade = p.Record()
 	if p, err = r.forDisplay(p, r.unable()); err != nil {
 		return nil, err
 	}
 	more, err := notify.Issues(r.Records)
-	return append(append(report.Issues(p), rootNotes(p)...), more...), err
+	return append(append(report.Issues(p, p.OrRelease(p.Default())), rootNotes(p)...), more...), err
 }
 
 // ServiceCalls returns those Issues about the services' data that wait for a person.
@@ -189,7 +188,6 @@ func (r *Status) ServiceCalls() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Upgrade = p.Record()
 	return report.ServiceCalls(p), nil
 }
 
@@ -216,7 +214,7 @@ func (r *Status) Figures() (report.Figures, error) {
 		return report.Figures{}, err
 	}
 	p.Unable, p.NoLeader = r.unable(), r.Cluster.NoLeader()
-	if p, err = report.WithAlarms(p, r.Records, r.Calls, p.Runs()...); err != nil {
+	if p, err = report.WithAlarms(p, r.Records, r.Calls, p.Runs...); err != nil {
 		return report.Figures{}, err
 	}
 	f := report.FiguresOf(p)
@@ -246,7 +244,9 @@ func (r *Status) down() (map[string]bool, error) {
 }
 
 // Progress reports the migrations of the recorded upgrade, or of the previous one; see report.WithData.
-func (r *Status) Progress() (model.MigrationReport, error) { return r.dataReport(report.WithData) }
+func (r *Status) Progress() (model.MigrationReport, error) {
+	return r.dataReport(func(p ledger.Picture) *model.Upgrade { return report.WithData(p, p.Default()) })
+}
 
 // Features lists this version's features, and why any of them are off. A feature is usable only if the
 // leader's version has it.
@@ -255,7 +255,7 @@ func (r *Status) Features() ([]model.Feature, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.Upgrade })
+	data, err := r.dataReport(ledger.Picture.Default)
 	if err != nil {
 		return nil, err
 	}
@@ -285,19 +285,18 @@ func (r *Status) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.Mig
 }
 
 // expected returns report.EndOfTurns for a running upgrade or rollback, or "".
-func (r *Status) expected(p ledger.Picture) (end string, err error) {
-	up := p.Upgrade
-	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p) {
+func (r *Status) expected(p ledger.Picture, up *model.Upgrade) (end string, err error) {
+	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p, up) {
 		return "", nil
 	}
 	if kind.Dispatched(up) {
-		return report.EndOfDispatch(p, time.Now()), nil
+		return report.EndOfDispatch(p, up, time.Now()), nil
 	}
 	var past []model.Upgrade
 	if len(report.TurnTimes(up)) == 0 || len(up.Archive.Services) > 1 {
 		past, err = r.past()
 	}
-	return report.EndOfTurns(p, past, time.Now()), err
+	return report.EndOfTurns(p, up, past, time.Now()), err
 }
 
 // Plan returns the upgrade path from the cluster version to the version to; see PlanTo.
@@ -312,7 +311,7 @@ func (r *Status) Plan(to string, known []string) (model.Plan, error) {
 	}
 	made, err := PlanTo(p, past, to, known)
 	if err == nil && made.Service != "" && r.Companions != nil {
-		made.Warn = append(made.Warn, r.Companions(p)...)
+		made.Warn = append(made.Warn, r.Companions(p, p.Default())...)
 	}
 	return made, err
 }

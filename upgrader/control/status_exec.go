@@ -21,7 +21,7 @@ func (r *Status) Exec() (ExecAnswer, error) {
 	if err != nil {
 		return 0, err
 	}
-	up := p.Upgrade
+	up := p.Default()
 	switch {
 	case up == nil:
 		return 0, report.RefuseAbsent(p)

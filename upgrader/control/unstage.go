@@ -13,45 +13,44 @@ import (
 // Unstage deletes the upgrade or, while it runs, asks it to end after the current step. A finished
 // upgrade is completed first. A staging in progress is dropped.
 func (s *Service) Unstage(ctx context.Context, by string) (outcome model.Unstaged, err error) {
-	p, err := s.lookForTarget(ctx)
+	p, up, err := s.lookForTarget(ctx)
 	if err != nil {
 		return outcome, err
 	}
-	return s.unstage(ctx, p, by)
+	return s.unstage(ctx, p, up, by)
 }
 
 // Stop is like Unstage, but never makes an upgrade permanent.
 func (s *Service) Stop(ctx context.Context, by string) (model.Unstaged, error) {
-	p, err := s.current(ctx)
+	p, up, err := s.current(ctx)
 	if err != nil {
 		return model.Unstaged{}, err
 	}
-	if up := p.Upgrade; kind.Of(up).HasPackage && up.Status() == "finished" && !up.Completed {
+	if up := up; kind.Of(up).HasPackage && up.Status() == "finished" && !up.Completed {
 		return model.Unstaged{}, model.Problemf(model.Conflict, "%s has finished, so nothing is left to stop: "+
 			"use `theseus system upgrade complete` or `theseus system upgrade rollback`", kind.Of(up).Name(up.Archive))
 	}
-	return s.unstage(ctx, p, by)
+	return s.unstage(ctx, p, up, by)
 }
 
-func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (outcome model.Unstaged, err error) {
+func (s *Service) unstage(ctx context.Context, p ledger.Picture, up *model.Upgrade, by string) (outcome model.Unstaged, err error) {
 	if p.Staging != nil {
 		err := s.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
 		return outcome, explainConflict(err, "deleted")
 	}
-	up := p.Upgrade
 	if up == nil {
 		return outcome, report.RefuseAbsent(p)
 	}
 	if up.Phase.Status() == "working" {
 		// A conflict is not retried: if the upgrade has just finished, that would make it permanent.
-		err := s.stop(ctx, p, by)
+		err := s.stop(ctx, p, up, by)
 		return model.Unstaged{Pending: err == nil}, explainConflict(err, "stopped")
 	}
-	if err := removable(p); err != nil {
+	if err := removable(p, up); err != nil {
 		return outcome, err
 	}
 	if up.Phase == model.PhaseFinished && !up.Completed {
-		if outcome.Completed, err = s.completeFirst(ctx, p, by); err != nil {
+		if outcome.Completed, err = s.completeFirst(ctx, p, up, by); err != nil {
 			return outcome, err
 		}
 	}
@@ -66,7 +65,7 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (out
 }
 
 // stop asks that a running upgrade ends after the current step.
-func (s *Service) stop(ctx context.Context, p ledger.Picture, by string) error {
-	id, note := p.Upgrade.ID, "stop asked by "+by
+func (s *Service) stop(ctx context.Context, p ledger.Picture, up *model.Upgrade, by string) error {
+	id, note := up.ID, "stop asked by "+by
 	return s.Propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: id, By: by, Note: note})
 }

@@ -38,8 +38,8 @@ func TestUnstage_LostRace(t *testing.T) {
 			if outcome.Pending || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "try again") {
 				t.Errorf("got %+v, %v; want a conflict", outcome, err)
 			}
-			if p, err := s.Look(); err != nil || p.Upgrade == nil || p.Upgrade.Phase != phase || p.Upgrade.Completed {
-				t.Errorf("the record is %+v, %v", p.Upgrade, err)
+			if p, err := s.Look(); err != nil || p.Default() == nil || p.Default().Phase != phase || p.Default().Completed {
+				t.Errorf("the record is %+v, %v", p.Default(), err)
 			}
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/spec"
@@ -51,17 +52,18 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err != nil {
 		return model.VerifyReport{}, err
 	}
-	if up := p.Record(); up != nil && up.Status() == "working" && !spec.Baking(up) {
+	if up := p.OrRelease(p.Default()); up != nil && up.Status() == "working" && !spec.Baking(up) {
 		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.StatusHint)
 	}
-	own := p.Daemon()
+	own := p
+	own.Runs = lists.Without(p.Runs, func(up *model.Upgrade) bool { return up != p.Own() })
 	// A service's run is left out, but its halted outage explains the instances that are held.
 	own.ServiceData.Outages = slices.DeleteFunc(p.Outages(), func(o model.Outage) bool { return !o.Halted })
 	on := newVerification(v, own)
 	on.askAll(ctx)
 	on.probeAll(ctx)
 	on.compareRecords(ctx)
-	if err := on.verifyServices(ctx, p.Upgrade); err != nil {
+	if err := on.verifyServices(ctx, p.Default()); err != nil {
 		return model.VerifyReport{}, err
 	}
 	if err := on.addIssues(); err != nil {

@@ -35,7 +35,7 @@ func newVerification(by *Verifier, p ledger.Picture) *verification {
 	}
 	if v.report.Version != v.report.Cluster {
 		back := "it can be rolled back"
-		if why := report.BoundText(p); why != "" {
+		if why := report.BoundText(p, v.release); why != "" {
 			back = "it cannot be rolled back: " + why
 		}
 		v.report.Notes = append(v.report.Notes, fmt.Sprintf("the upgrade to %s is not completed: the cluster version is %s, and %s", v.report.Version, v.report.Cluster, back))
@@ -53,8 +53,8 @@ func newVerification(by *Verifier, p ledger.Picture) *verification {
 // currentRelease returns the upgrade that installed the running version: the current one if it has finished,
 // or else the last one if the cluster is still at its version. It may return nil.
 func currentRelease(p ledger.Picture) *model.Upgrade {
-	if p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished {
-		return p.Upgrade
+	if up := p.Own(); up != nil && up.Phase == model.PhaseFinished {
+		return up
 	}
 	if r := p.Release; r != nil && r.Archive.Version == p.Cluster.Version {
 		return r
@@ -112,9 +112,7 @@ func (v *verification) checkMember(m model.Member, s Standing) {
 }
 
 func (v *verification) checkVersion(m model.Member, s Standing) {
-	on := v.Picture
-	on.Upgrade = on.Record()
-	remedy := report.RemedyUnexpected(on, m)
+	remedy := report.RemedyUnexpected(v.Picture, m)
 	if v.release != nil {
 		if row := v.release.Member(m.ID); row != nil && !rollout.Finished(*row) {
 			remedy = "it was left out of the upgrade, and is upgraded automatically: " + report.StatusHint
@@ -136,10 +134,8 @@ func (v *verification) checkVersion(m model.Member, s Standing) {
 
 func (v *verification) addIssues() error {
 	p := v.Picture
-	p.Upgrade = p.Record()
 	p.Unable = v.by.Cluster.Unable()
 	p, err := ledger.WithPast(v.by.Records, p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
-	p.Others = nil // a failure in another run says nothing about this upgrade
 	for _, issue := range report.PresentIssues(p) {
 		asDrift := func(f model.Finding) bool {
 			return f.Name == model.FindingDrift && f.Member == issue.Member && f.What == issue.What

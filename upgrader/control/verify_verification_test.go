@@ -32,8 +32,8 @@ func TestVerification_MigrationUnderWay(t *testing.T) {
 		"all done":                  {migrated: []string{sample.Index, sample.Form, sample.Tidy}, completed: true},
 	} {
 		p := idleCluster()
-		p.Upgrade = sample.Bringing(model.PhaseFinished, c.migrated...)
-		p.Upgrade.Completed = c.completed
+		p.Runs = []*model.Upgrade{sample.Bringing(model.PhaseFinished, c.migrated...)}
+		p.Default().Completed = c.completed
 		r := newVerification(&Verifier{}, p).done()
 		if r.OK != (c.want == "") || !strings.Contains(fmt.Sprint(r.Findings), c.want) {
 			t.Errorf("%s: %+v", name, r.Findings)
@@ -46,8 +46,8 @@ func TestCheckVersion_AgainstRelease(t *testing.T) {
 	row := func(id string, step model.Step) model.Progress {
 		return model.Progress{ID: id, Step: step, Image: "sha256:old"}
 	}
-	p.Upgrade = &model.Upgrade{Phase: model.PhaseFinished, Archive: model.Archive{Digest: "ab", Version: "1.1.0",
-		Images: map[string]string{"linux/amd64": "sha256:new"}}, Members: []model.Progress{row("n1", model.StepDone), row("n2", model.StepDone), row("n3", model.StepExcluded)}}
+	p.Runs = []*model.Upgrade{{Phase: model.PhaseFinished, Archive: model.Archive{Digest: "ab", Version: "1.1.0",
+		Images: map[string]string{"linux/amd64": "sha256:new"}}, Members: []model.Progress{row("n1", model.StepDone), row("n2", model.StepDone), row("n3", model.StepExcluded)}}}
 	v := newVerification(&Verifier{}, p)
 	for id, s := range map[string]Standing{
 		"n1": {Health: peer.Health{Image: "sha256:new"}, Version: "1.1.0"},

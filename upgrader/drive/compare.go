@@ -67,8 +67,8 @@ func (c *Comparer) Attend(ctx context.Context, now time.Time) error {
 		c.schedule, c.unmatched = schedule{}, 0
 		return nil
 	}
-	p, err := c.lookAtDaemon()
-	if err != nil || p.Staging != nil || rolling(p) {
+	p, err := c.Look()
+	if err != nil || p.OwnStaging() != nil || rolling(p) {
 		return err // an upgrade does its own comparison before each turn
 	}
 	index, due := c.schedule.due(c.Records.Applied(), now)
@@ -86,7 +86,7 @@ func (c *Comparer) Attend(ctx context.Context, now time.Time) error {
 
 // rolling reports whether an upgrade is in progress and not paused between turns.
 func rolling(p ledger.Picture) bool {
-	up := p.Record()
+	up := p.OwnOrRelease()
 	return up != nil && rollout.UnderWay(up) && (up.Turn != nil || up.Paused == nil)
 }
 
@@ -179,9 +179,4 @@ func (c *Comparer) broadcast(ctx context.Context, p ledger.Picture, r compared) 
 	}
 	wg.Wait()
 	c.applyResult(r)
-}
-
-func (c *Comparer) lookAtDaemon() (ledger.Picture, error) {
-	p, err := c.Look()
-	return p.Daemon(), err
 }

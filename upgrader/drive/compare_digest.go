@@ -29,7 +29,7 @@ const (
 
 // Apart compares the records of the upgrade's members at one log index. It returns findings if they differ,
 // and an error if a member did not respond in time.
-func (c *Comparer) Apart(ctx context.Context, p ledger.Picture) (findings []string, err error) {
+func (c *Comparer) Apart(ctx context.Context, p ledger.Picture, up *model.Upgrade) (findings []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, CompareLimit)
 	defer cancel()
 	index, err := c.Mark(ctx)
@@ -38,7 +38,7 @@ func (c *Comparer) Apart(ctx context.Context, p ledger.Picture) (findings []stri
 	}
 	var included []model.Member
 	for _, m := range p.Members {
-		if row := p.Upgrade.Member(m.ID); row != nil && rollout.Included(*row) {
+		if row := up.Member(m.ID); row != nil && rollout.Included(*row) {
 			included = append(included, m)
 		}
 	}

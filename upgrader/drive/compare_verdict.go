@@ -30,7 +30,7 @@ func (o outvotes) recent() int {
 // because no member can join then (rule S21).
 func (c *Comparer) judge(p ledger.Picture, index uint64, digests map[string]recordsDigest) compared {
 	r := compared{Index: index, Outvoted: map[string]bool{}, Differ: map[string]string{}}
-	up := p.Record()
+	up := p.OwnOrRelease()
 	frozen := up != nil && rollout.UnderWay(up)
 	for _, group := range groupByFormat(p, digests) {
 		d := tallyDigests(c.Cluster.Voters(), group)
@@ -75,7 +75,7 @@ func groupByFormat(p ledger.Picture, digests map[string]recordsDigest) []map[str
 
 // releaseOf returns a key that is the same for the images of one release on all platforms.
 func releaseOf(p ledger.Picture, platform, image string) string {
-	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
+	for _, up := range []*model.Upgrade{p.Own(), p.Release} {
 		if up != nil && up.Archive.Images[platform] == image {
 			return up.Archive.Digest
 		}

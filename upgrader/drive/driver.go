@@ -21,7 +21,7 @@ type Config struct {
 	// Daemon carries out upgrades of theseusd, and Services every other kind of run.
 	Daemon, Services Subject
 	// Apart describes the members whose records differ.
-	Apart func(context.Context, ledger.Picture) ([]string, error)
+	Apart func(context.Context, ledger.Picture, *model.Upgrade) ([]string, error)
 	// Near, if set, is called when this member's turn becomes imminent, or stops being so.
 	Near func(bool)
 	Now  func() time.Time
@@ -56,28 +56,27 @@ type Driver struct {
 // New returns a Driver.
 func New(c Config) *Driver { return &Driver{Config: c} }
 
-// driveShown is Drive for the run that p shows, and for the release.
-func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	p.Upgrade = p.Record()
-	d.notifyNear(p)
-	if p.Upgrade == nil {
-		d.begin(p)
-		if a := rollout.Idle(d.See(p)); a.Do != "" {
-			return true, d.do(ctx, a, p)
+// driveFirst is Drive for the first run, which may be nil, and for what earlier upgrades have left to do.
+func (d *Driver) driveFirst(ctx context.Context, p ledger.Picture, up *model.Upgrade) (acted bool, err error) {
+	d.notifyNear(p, up)
+	if up == nil {
+		d.begin(p, up)
+		if a := rollout.Idle(d.See(p, up)); a.Do != "" {
+			return true, d.do(ctx, a, p, up)
 		}
-	} else if acted, err := d.of(p).drive(ctx, p); acted || err != nil {
+	} else if acted, err := d.of(p, up).drive(ctx, p, up); acted || err != nil {
 		return acted, err
 	}
 	var a rollout.Action
-	if p.Upgrade != nil && p.Release != nil {
-		next := p.Upgrade.Phase
-		if !kind.Of(p.Upgrade).MovesCluster {
+	if up != nil && p.Release != nil {
+		next := up.Phase
+		if !kind.Of(up).MovesCluster {
 			next = model.PhaseStaged // a run of services or hosts does not end the release's migrations
 		}
-		a = rollout.Leftover(p.Release, next, d.See(p))
+		a = rollout.Leftover(p.Release, next, d.See(p, up))
 	}
-	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
-		a = rollout.Recall(p.Upgrade, p.Release, p.Parked, d.See(p))
+	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || !kind.Of(up).MovesCluster) {
+		a = rollout.Recall(up, p.Release, p.Parked, d.See(p, up))
 	}
 	if a.Op == "" {
 		return false, nil
@@ -86,24 +85,24 @@ func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, 
 }
 
 // notifyNear lets this member prepare for its turn during the turns before it.
-func (d *Driver) notifyNear(p ledger.Picture) {
+func (d *Driver) notifyNear(p ledger.Picture, up *model.Upgrade) {
 	if d.Near == nil {
 		return
 	}
-	near := p.Upgrade != nil && rollout.Near(p.Upgrade, d.See(p))
+	near := up != nil && rollout.Near(up, d.See(p, up))
 	if near != d.near {
 		d.near = near
 		d.Near(near)
 	}
 }
 
-// drive performs the next action for the run in p.
-func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	d.begin(p)
-	if acted, err := d.dispatch(ctx, p); acted || err != nil {
+// drive performs the next action for one run.
+func (d *Driver) drive(ctx context.Context, p ledger.Picture, up *model.Upgrade) (acted bool, err error) {
+	d.begin(p, up)
+	if acted, err := d.dispatch(ctx, p, up); acted || err != nil {
 		return acted, err
 	}
-	a := rollout.Next(p.Upgrade, d.See(p))
+	a := rollout.Next(up, d.See(p, up))
 	switch {
 	case a.Op != "":
 		err := withCrashPoint(a, func() error { return d.Propose(ctx, a.Op, a.Body) })
@@ -112,7 +111,7 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 		}
 		return true, err
 	case a.Do != "":
-		err := ledger.ByName(d.do(ctx, a, p), p.Members)
+		err := ledger.ByName(d.do(ctx, a, p, up), p.Members)
 		d.Loop.Busy(actLimit)
 		if errors.Is(err, errRetryLater) {
 			return false, nil
@@ -120,22 +119,22 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 		if errors.Is(err, ErrPending) {
 			break
 		}
-		return true, errors.Join(err, d.explain(ctx, p, err))
+		return true, errors.Join(err, d.explain(ctx, p, up, err))
 	}
-	if wrote, err := d.pingAwaited(ctx, p); wrote || err != nil { // p is stale after a write
+	if wrote, err := d.pingAwaited(ctx, p, up); wrote || err != nil { // p is stale after a write
 		return wrote, err
 	}
-	return d.recordElapsed(ctx, p)
+	return d.recordElapsed(ctx, p, up)
 }
 
 // do performs an effect, which is any action other than a proposal. Effects can be repeated: the record, not
 // this process, remembers whether one is still needed.
-func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) error {
+func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture, up *model.Upgrade) error {
 	d.Loop.Busy(2 * actLimit)
 	switch a.Do {
 	case rollout.Survey:
 		d.Loop.Busy(peer.Limit + CompareLimit)
-		return d.survey(ctx, p, a.To)
+		return d.survey(ctx, p, up, a.To)
 	case rollout.AskHealth:
 		err := d.askHealth(ctx, p, a.To)
 		if err != nil {
@@ -143,15 +142,15 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 		}
 		return err
 	case rollout.HandOver:
-		return d.handOver(ctx, p, a.To)
+		return d.handOver(ctx, p, up, a.To)
 	case rollout.StepAside:
-		return d.stepAside(ctx, p, a.To)
+		return d.stepAside(ctx, p, up, a.To)
 	case rollout.Check, rollout.Arm, rollout.Verify:
-		if d.queue.longestPause(p.Upgrade, d.Now()) < rollout.Queued(p.Upgrade)[d.Self.ID] {
+		if d.queue.longestPause(up, d.Now()) < rollout.Queued(up)[d.Self.ID] {
 			return ErrPending
 		}
 	}
-	return d.subject(p.Upgrade).Do(ctx, p, a)
+	return d.subject(up).Do(ctx, p, up, a)
 }
 
 // withCrashPoint wraps selected proposals in crash points for tests.

@@ -19,12 +19,12 @@ func TestWaitKey_HeldRun(t *testing.T) {
 	up := &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Bake: &model.Bake{},
 		Options: model.Options{First: []string{"n1"}},
 		Members: []model.Progress{{ID: "n1", Step: model.StepDone}, {ID: "n2", Step: model.StepWaiting}}}
-	p := ledger.Picture{Upgrade: up, Holds: lease.HoldRecord{Sources: []lease.AlertSource{{Seen: lease.AlertsSeen{Error: "refused"}}}}}
-	if got := d.waitKey(p); got != rollout.WaitKey(up, true) {
+	p := ledger.Picture{Runs: []*model.Upgrade{up}, Holds: lease.HoldRecord{Sources: []lease.AlertSource{{Seen: lease.AlertsSeen{Error: "refused"}}}}}
+	if got := d.waitKey(p, p.Default()); got != rollout.WaitKey(up, true) {
 		t.Errorf("in the bake: %q", got)
 	}
 	up.Bake.Over = true
-	if got := d.waitKey(p); got != yielding {
+	if got := d.waitKey(p, p.Default()); got != yielding {
 		t.Errorf("after the bake: %q", got)
 	}
 }

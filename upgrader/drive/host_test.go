@@ -38,7 +38,7 @@ func TestPing_ReportsHostNotBackFromReboot(t *testing.T) {
 	d.Now = func() time.Time { return now }
 	reasonAfter := func(minutes time.Duration) string {
 		now = now.Add(minutes * time.Minute)
-		if _, err := d.pingAwaited(t.Context(), ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Members: sample.Members(), Upgrade: up}); err != nil {
+		if _, err := d.pingAwaited(t.Context(), ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Members: sample.Members(), Runs: []*model.Upgrade{up}}, up); err != nil {
 			t.Fatal(err)
 		}
 		return up.Wait.Why

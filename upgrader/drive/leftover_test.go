@@ -31,7 +31,7 @@ func TestDrive_ContractBesideHostRun(t *testing.T) {
 	release.Completed = true
 	patch := &model.Upgrade{ID: "patch", Phase: model.PhaseFinished, Completed: true, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
 	cluster := &proposals{}
-	p := ledger.Picture{Cluster: model.Cluster{Version: "1.1.0", Level: fsm.Level}, Upgrade: patch, Release: release}
+	p := ledger.Picture{Cluster: model.Cluster{Version: "1.1.0", Level: fsm.Level}, Runs: []*model.Upgrade{patch}, Release: release}
 	d := newDriver(cluster)
 	d.Services = idleSubject{}
 

@@ -54,14 +54,14 @@ const compareEvery = time.Minute
 
 // survey asks the members in parallel whether they are healthy. While two versions run, it also compares
 // their records.
-func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
-	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.nextSurvey) {
+func (d *Driver) survey(ctx context.Context, p ledger.Picture, up *model.Upgrade, _ string) error {
+	if !rollout.UnderWay(up) && d.Now().Before(d.nextSurvey) {
 		return errRetryLater
 	}
-	spared := d.spared(p)
+	spared := d.spared(p, up)
 	asked := p.Without(spared...)
 	d.forgetAnswers(asked)
-	found, err := d.subject(p.Upgrade).Survey(ctx, asked)
+	found, err := d.subject(up).Survey(ctx, asked, up)
 	if err != nil {
 		return err
 	}
@@ -70,34 +70,34 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	}
 	answered, silent := found.Healthy, found.Problems
 	d.answered, d.leaders, d.reasons, d.instances, d.apart = answered, found.Leaders, found.Reasons, found.Instances, nil
-	if len(silent) > 0 && p.Upgrade.Phase == model.PhaseFailed {
+	if len(silent) > 0 && up.Phase == model.PhaseFailed {
 		d.nextSurvey = d.Now().Add(surveyEvery)
 		return errRetryLater
 	}
 	if len(silent) > 0 {
 		return errors.New(strings.Join(silent, "; "))
 	}
-	if d.apart, err = d.compareRecords(ctx, asked.Only(answered)); err != nil {
+	if d.apart, err = d.compareRecords(ctx, asked.Only(answered), up); err != nil {
 		d.answered = nil
 		return fmt.Errorf("compare the members' records before the next one restarts: %w", err)
 	}
-	if len(d.apart) > 0 && p.Upgrade.Phase == model.PhaseFinished { // differing records cannot fail a finished upgrade, so compare them less often
+	if len(d.apart) > 0 && up.Phase == model.PhaseFinished { // differing records cannot fail a finished upgrade, so compare them less often
 		d.nextSurvey = d.Now().Add(compareEvery)
 		return errors.New(strings.Join(d.apart, "; "))
 	}
 	if len(d.apart) == 0 {
-		d.keepAnswers(asked.Only(answered))
+		d.keepAnswers(asked.Only(answered), up)
 	}
-	seen := d.See(p)
+	seen := d.See(p, up)
 	seen.Answered, seen.Leaders, seen.Reasons, seen.Instances = answered, found.Leaders, found.Reasons, found.Instances // use these answers even if another wait has begun meanwhile
-	if short := rollout.TooFew(p.Upgrade, seen); short != "" {
+	if short := rollout.TooFew(up, seen); short != "" {
 		return errors.New(short)
 	}
 	return nil
 }
 
 // SurveyMembers surveys the health of theseusd on all members. self is the caller's ID.
-func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Picture) Survey {
+func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Picture, up *model.Upgrade) Survey {
 	answered := map[string]bool{}
 	var mu sync.Mutex // guards answered
 	answer := func(id string, healthy bool) []string {
@@ -114,7 +114,7 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 			if peer.IsAnswer(err) {
 				answer(m.ID, false)
 			}
-			if row := p.Upgrade.Member(m.ID); row == nil || !rollout.Included(*row) {
+			if row := up.Member(m.ID); row == nil || !rollout.Included(*row) {
 				return nil
 			}
 			return []string{unhealthy(m, err)}
@@ -126,23 +126,23 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 
 // compareRecords compares the records of p's members if a comparison is due, and describes those that
 // differ.
-func (d *Driver) compareRecords(ctx context.Context, p ledger.Picture) (apart []string, err error) {
-	if !kind.Of(p.Upgrade).MovesCluster || !rollout.Compares(p.Upgrade, p.Mixed()) {
+func (d *Driver) compareRecords(ctx context.Context, p ledger.Picture, up *model.Upgrade) (apart []string, err error) {
+	if !kind.Of(up).MovesCluster || !rollout.Compares(up, p.Mixed()) {
 		return nil, nil
 	}
-	return d.Apart(ctx, p)
+	return d.Apart(ctx, p, up)
 }
 
 // pingEvery is the interval between pings of the awaited members.
 const pingEvery = 3 * time.Second
 
 // toPing returns the other members that this leader waits for, except those that wait for earlier members themselves.
-func (d *Driver) toPing(p ledger.Picture) map[string]model.Member {
+func (d *Driver) toPing(p ledger.Picture, up *model.Upgrade) map[string]model.Member {
 	if !d.Cluster.Leading() {
 		return nil
 	}
-	awaited := rollout.Awaited(p.Upgrade)
-	for id := range rollout.Queued(p.Upgrade) {
+	awaited := rollout.Awaited(up)
+	for id := range rollout.Queued(up) {
 		delete(awaited, id)
 	}
 	return p.Only(awaited).Without(d.Self.ID).Members
@@ -150,8 +150,8 @@ func (d *Driver) toPing(p ledger.Picture) map[string]model.Member {
 
 // pingAwaited records that awaited members have stopped or resumed answering, and reports whether it changed the
 // record.
-func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
-	waited := d.toPing(p)
+func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture, up *model.Upgrade) (wrote bool, err error) {
+	waited := d.toPing(p, up)
 	if len(waited) == 0 {
 		d.misses = 0
 		d.absentSince = nil
@@ -161,26 +161,26 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 		return false, nil
 	}
 	within := time.Second
-	if p.Upgrade.Turn == nil { // allow more time outside a turn: trial runs load the hosts, and no member is out of service
+	if up.Turn == nil { // allow more time outside a turn: trial runs load the hosts, and no member is out of service
 		within = pingEvery
 	}
 	gone := d.ping(ctx, waited, within)
 	switch {
-	case kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil: // rollout.Dispatch records each host's absence
+	case kind.Dispatched(up) && up.Turn != nil: // rollout.Dispatch records each host's absence
 		return false, nil
 	case len(gone) == 0:
 		d.misses, d.silentSince = 0, time.Time{}
-		if !p.Upgrade.Wait.Unanswered {
+		if !up.Wait.Unanswered {
 			return false, nil // keep an obstacle that the member reported itself
 		}
-		return d.record(ctx, p, model.Wait{})
-	case rollout.HoldsHost(p.Upgrade):
-		return d.reportAbsentHost(ctx, p)
+		return d.record(ctx, p, up, model.Wait{})
+	case rollout.HoldsHost(up):
+		return d.reportAbsentHost(ctx, p, up)
 	case d.misses == 0: // one miss may be just a restart
 		d.misses++
 		return false, nil
 	}
-	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: true})
+	return d.record(ctx, p, up, model.Wait{Why: strings.Join(gone, "; "), Unanswered: true})
 }
 
 // ping notes the absences of some members, and describes those that do not answer.
@@ -205,16 +205,16 @@ func (d *Driver) ping(ctx context.Context, members map[string]model.Member, with
 }
 
 // reportAbsentHost records that the host with the turn has been silent for longer than a reboot should take.
-func (d *Driver) reportAbsentHost(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
+func (d *Driver) reportAbsentHost(ctx context.Context, p ledger.Picture, up *model.Upgrade) (wrote bool, err error) {
 	if d.silentSince.IsZero() {
 		d.silentSince = d.Now()
 	}
-	limit := rollout.ReturnLimit(p.Upgrade.Options)
+	limit := rollout.ReturnLimit(up.Options)
 	if d.Now().Sub(d.silentSince) < limit {
 		return false, nil
 	}
-	why := rollout.NotReturned(p.Members[p.Upgrade.Turn.Member].Name, p.Upgrade.Options)
-	return d.record(ctx, p, model.Wait{Why: why, Unanswered: true})
+	why := rollout.NotReturned(p.Members[up.Turn.Member].Name, up.Options)
+	return d.record(ctx, p, up, model.Wait{Why: why, Unanswered: true})
 }
 
 // unhealthy describes the problem of an awaited member. For a silent member it advises a start or a removal,

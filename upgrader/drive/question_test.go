@@ -48,8 +48,8 @@ type members struct {
 	cluster node.Cluster
 }
 
-func (m members) Survey(ctx context.Context, p ledger.Picture) (Survey, error) {
-	return SurveyMembers(ctx, m.cluster, "n1", p), nil
+func (m members) Survey(ctx context.Context, p ledger.Picture, up *model.Upgrade) (Survey, error) {
+	return SurveyMembers(ctx, m.cluster, "n1", p, up), nil
 }
 
 // atSeven is a log that has applied seven entries.
@@ -80,18 +80,18 @@ func TestAskHealth_WaitsForCatchUp(t *testing.T) {
 // The error must suggest a fix that works during an upgrade, so it cannot suggest --exclude.
 func TestSurvey_MemberDown(t *testing.T) {
 	d := newDriver(fakePeers{health: map[string]peer.Health{"n3": {}}})
-	p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling}}
+	p := ledger.Picture{Members: map[string]model.Member{}, Runs: []*model.Upgrade{{Phase: model.PhaseRolling}}}
 	for _, id := range d.Cluster.Voters() {
 		p.Members[id] = model.Member{ID: id, Name: id}
-		p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: model.StepWaiting})
+		p.Default().Members = append(p.Default().Members, model.Progress{ID: id, Step: model.StepWaiting})
 	}
-	err := d.survey(t.Context(), p, "")
+	err := d.survey(t.Context(), p, p.Default(), "")
 	if err == nil || !strings.HasPrefix(err.Error(), "n2 does not answer: start it") || strings.Contains(err.Error(), "exclude") {
 		t.Errorf("the survey ends with %v", err)
 	}
-	p.Upgrade.Member("n2").Step, p.Upgrade.Options.Ignore = model.StepExcluded, []string{model.IgnoreQuorum}
-	d.begin(p) // another wait has begun
-	if err := d.survey(t.Context(), p, ""); err != nil || !d.answered["n3"] || d.answered["n2"] {
+	p.Default().Member("n2").Step, p.Default().Options.Ignore = model.StepExcluded, []string{model.IgnoreQuorum}
+	d.begin(p, p.Default()) // another wait has begun
+	if err := d.survey(t.Context(), p, p.Default(), ""); err != nil || !d.answered["n3"] || d.answered["n2"] {
 		t.Errorf("an excluded member blocks the survey: %v, answered %v", err, d.answered)
 	}
 }
@@ -101,11 +101,14 @@ func TestSurvey_MemberDown(t *testing.T) {
 func TestSurvey_IgnoresNewMember(t *testing.T) {
 	d := newDriver(fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}})
 	compared := false
-	d.Apart = func(context.Context, ledger.Picture) ([]string, error) { compared = true; return nil, nil }
-	p := ledger.Picture{Upgrade: sample.Done(sample.Rollout(), "n1", "n2"), Members: sample.Upgraded("n1", "n2")}
-	p.Upgrade.Phase = model.PhaseFinished
+	d.Apart = func(context.Context, ledger.Picture, *model.Upgrade) ([]string, error) {
+		compared = true
+		return nil, nil
+	}
+	p := ledger.Picture{Runs: []*model.Upgrade{sample.Done(sample.Rollout(), "n1", "n2")}, Members: sample.Upgraded("n1", "n2")}
+	p.Default().Phase = model.PhaseFinished
 	p.Members["n4"] = model.Member{ID: "n4", Name: "n4"}
-	if err := d.survey(t.Context(), p, ""); err != nil || !compared {
+	if err := d.survey(t.Context(), p, p.Default(), ""); err != nil || !compared {
 		t.Errorf("compared %v: %v", compared, err)
 	}
 }
@@ -117,12 +120,12 @@ func TestSurvey_MemberNotReady(t *testing.T) {
 		"":   "a quorum is 2: n2 is down: start n2, or",
 	} {
 		d := newDriver(fakePeers{health: map[string]peer.Health{"n3": {}}, busy: busy})
-		p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling}}
+		p := ledger.Picture{Members: map[string]model.Member{}, Runs: []*model.Upgrade{{Phase: model.PhaseRolling}}}
 		for id, step := range map[string]model.Step{"n1": model.StepWaiting, "n2": model.StepExcluded, "n3": model.StepWaiting} {
 			p.Members[id] = model.Member{ID: id, Name: id}
-			p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: step})
+			p.Default().Members = append(p.Default().Members, model.Progress{ID: id, Step: step})
 		}
-		if err := d.survey(t.Context(), p, ""); err == nil || !strings.Contains(err.Error(), want) {
+		if err := d.survey(t.Context(), p, p.Default(), ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
@@ -145,10 +148,10 @@ func TestSurvey_RateLimitedAfterFailedUpgrade(t *testing.T) {
 	now := time.Now()
 	d.Now = func() time.Time { return now }
 	p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1"}, "n2": {ID: "n2"}},
-		Upgrade: &model.Upgrade{Phase: model.PhaseFailed, Members: []model.Progress{{ID: "n1"}, {ID: "n2"}}}}
+		Runs: []*model.Upgrade{{Phase: model.PhaseFailed, Members: []model.Progress{{ID: "n1"}, {ID: "n2"}}}}}
 	for second := range 3 {
 		for range 5 {
-			if err := d.survey(t.Context(), p, ""); !errors.Is(err, errRetryLater) {
+			if err := d.survey(t.Context(), p, p.Default(), ""); !errors.Is(err, errRetryLater) {
 				t.Errorf("got %v", err)
 			}
 		}
@@ -165,13 +168,13 @@ func TestSurvey_ComparesRarelyAfterFinishedUpgrade(t *testing.T) {
 	d := newDriver(fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}})
 	now, compared := time.Now(), 0
 	d.Now = func() time.Time { return now }
-	d.Apart = func(context.Context, ledger.Picture) ([]string, error) {
+	d.Apart = func(context.Context, ledger.Picture, *model.Upgrade) ([]string, error) {
 		compared++
 		return []string{"the records differ"}, nil
 	}
 	up := sample.Done(sample.Rollout(), "n1", "n2")
 	up.Phase = model.PhaseFinished
-	p := ledger.Picture{Upgrade: up, Members: sample.Upgraded("n1", "n2")}
+	p := ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Upgraded("n1", "n2")}
 	for minute := range 3 {
 		got := ""
 		for range 5 {
@@ -195,7 +198,7 @@ func TestTurnPreparation_UndoneIfNoLongerImminent(t *testing.T) {
 	rolls.Options.Probation, paused.Options.Probation = 0, 0
 	paused.Paused = &model.Pause{By: "admin"}
 	for _, up := range []*model.Upgrade{rolls, rolls, paused, rolls, nil} {
-		d.notifyNear(ledger.Picture{Upgrade: up, Members: sample.Members()})
+		d.notifyNear(ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Members()}, up)
 	}
 	if want := []bool{true, false, true, false}; !slices.Equal(wrote, want) {
 		t.Errorf("got %v, want %v", wrote, want)
@@ -228,9 +231,9 @@ func TestPing_ClearsOwnObstacle(t *testing.T) {
 		up := sample.Turn(sample.Rollout(), "n2", model.StepLeaving)
 		up.Wait = c.wait
 		up.Wait.For = rollout.WaitKey(up, true)
-		p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{"n2": {ID: "n2", Name: "n2"}}}
+		p := ledger.Picture{Runs: []*model.Upgrade{up}, Members: map[string]model.Member{"n2": {ID: "n2", Name: "n2"}}}
 		proposals := 0
-		if _, err := newDriver(pingable{proposals: &proposals}).pingAwaited(t.Context(), p); err != nil || (proposals == 1) != c.cleared {
+		if _, err := newDriver(pingable{proposals: &proposals}).pingAwaited(t.Context(), p, p.Default()); err != nil || (proposals == 1) != c.cleared {
 			t.Errorf("%s: %d proposals, %v", name, proposals, err)
 		}
 	}

@@ -3,6 +3,7 @@ package drive
 import (
 	"time"
 
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -17,10 +18,10 @@ type answer struct {
 }
 
 // spared returns the members that the next survey need not ask.
-func (d *Driver) spared(p ledger.Picture) (ids []string) {
-	for _, id := range rollout.Bystanders(p.Upgrade, d.See(p)) {
+func (d *Driver) spared(p ledger.Picture, up *model.Upgrade) (ids []string) {
+	for _, id := range rollout.Bystanders(up, d.See(p, up)) {
 		last := d.recent[id]
-		same := last.run == p.Upgrade.RunID() && last.boot == p.Members[id].Boot
+		same := last.run == up.RunID() && last.boot == p.Members[id].Boot
 		if same && d.Now().Sub(last.at) < answerLifetime && d.Cluster.InContact(id) {
 			ids = append(ids, id)
 		}
@@ -36,11 +37,11 @@ func (d *Driver) forgetAnswers(p ledger.Picture) {
 }
 
 // keepAnswers records that p's members have passed a survey.
-func (d *Driver) keepAnswers(p ledger.Picture) {
+func (d *Driver) keepAnswers(p ledger.Picture, up *model.Upgrade) {
 	if d.recent == nil {
 		d.recent = map[string]answer{}
 	}
 	for id, m := range p.Members {
-		d.recent[id] = answer{p.Upgrade.RunID(), m.Boot, d.Now()}
+		d.recent[id] = answer{up.RunID(), m.Boot, d.Now()}
 	}
 }

@@ -34,29 +34,29 @@ func (c contacts) InContact(id string) bool { return c.heard(id) }
 
 func newSurveyed(t *testing.T) *surveyed {
 	s := &surveyed{peers: fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}}, now: time.Now()}
-	s.p = ledger.Picture{Upgrade: sample.Rollout(), Members: sample.Members()}
+	s.p = ledger.Picture{Runs: []*model.Upgrade{sample.Rollout()}, Members: sample.Members()}
 	for i := range 20 {
 		id := fmt.Sprint("o", i)
 		s.peers.health[id] = peer.Health{}
 		s.p.Members[id] = model.Member{ID: id, Name: id, Observer: true}
-		s.p.Upgrade.Members = append(s.p.Upgrade.Members, model.Progress{ID: id, Step: model.StepWaiting})
+		s.p.Default().Members = append(s.p.Default().Members, model.Progress{ID: id, Step: model.StepWaiting})
 	}
 	s.Driver = newDriver(s.peers)
 	s.Now = func() time.Time { return s.now }
 	s.Cluster = contacts{s.peers, func(string) bool { return true }}
-	s.Apart = func(_ context.Context, p ledger.Picture) ([]string, error) {
+	s.Apart = func(_ context.Context, p ledger.Picture, _ *model.Upgrade) ([]string, error) {
 		s.asked = slices.Sorted(maps.Keys(p.Members))
 		return nil, nil
 	}
 	s.upgrade("o0")
-	if err := s.survey(t.Context(), s.p, ""); err != nil || len(s.asked) != 23 {
+	if err := s.survey(t.Context(), s.p, s.p.Default(), ""); err != nil || len(s.asked) != 23 {
 		t.Fatalf("the first survey asked %v: %v", s.asked, err)
 	}
 	return s
 }
 
 func (s *surveyed) upgrade(id string) {
-	s.p.Upgrade.Member(id).Step = model.StepDone
+	s.p.Default().Member(id).Step = model.StepDone
 	s.p.Members[id] = model.Member{ID: id, Name: id, Observer: true, Image: "new", Boot: "second"}
 }
 
@@ -64,7 +64,7 @@ func TestSurvey_SparesBystanders(t *testing.T) {
 	s := newSurveyed(t)
 	for i, want := range []string{"n1 n2 n3 o0 o1 o2", "n1 n2 n3 o0 o2 o3"} {
 		s.upgrade(fmt.Sprint("o", i+1))
-		if err := s.survey(t.Context(), s.p, ""); err != nil || strings.Join(s.asked, " ") != want || !s.answered["o9"] {
+		if err := s.survey(t.Context(), s.p, s.p.Default(), ""); err != nil || strings.Join(s.asked, " ") != want || !s.answered["o9"] {
 			t.Errorf("asked %v, want %s: %v", s.asked, want, err)
 		}
 	}
@@ -75,11 +75,11 @@ func TestSurvey_FindsFailedBystander(t *testing.T) {
 		"no heartbeats":  func(s *surveyed) { s.Cluster = contacts{s.peers, func(id string) bool { return id != "o9" }} },
 		"an old answer":  func(s *surveyed) { s.now = s.now.Add(answerLifetime) },
 		"it restarted":   func(s *surveyed) { s.p.Members["o9"] = model.Member{ID: "o9", Name: "o9", Boot: "second"} },
-		"another run":    func(s *surveyed) { s.p.Upgrade.Runs++ },
-		"a wave is next": func(s *surveyed) { s.p.Upgrade.Options.More = map[string]string{model.OptionMaxUnavailable: "2"} },
+		"another run":    func(s *surveyed) { s.p.Default().Runs++ },
+		"a wave is next": func(s *surveyed) { s.p.Default().Options.More = map[string]string{model.OptionMaxUnavailable: "2"} },
 		"a voter is next": func(s *surveyed) {
 			for i := range 20 {
-				s.p.Upgrade.Member(fmt.Sprint("o", i)).Step = model.StepDone
+				s.p.Default().Member(fmt.Sprint("o", i)).Step = model.StepDone
 			}
 		},
 	} {
@@ -87,7 +87,7 @@ func TestSurvey_FindsFailedBystander(t *testing.T) {
 		delete(s.peers.health, "o9")
 		change(s)
 		for try := range 2 {
-			if err := s.survey(t.Context(), s.p, ""); err == nil || !strings.HasPrefix(err.Error(), "o9 does not answer") {
+			if err := s.survey(t.Context(), s.p, s.p.Default(), ""); err == nil || !strings.HasPrefix(err.Error(), "o9 does not answer") {
 				t.Errorf("%s, survey %d: %v", name, try, err)
 			}
 			s.Cluster = contacts{s.peers, func(string) bool { return true }} // heartbeats do not bring the earlier answer back

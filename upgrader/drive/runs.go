@@ -18,56 +18,57 @@ import (
 // of one run does not hold up the others.
 func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	maps.DeleteFunc(d.keyed, func(id string, _ *Driver) bool { return p.ByID(id) == nil })
-	if late := p.ForLateMembers(); late.Upgrade != p.Upgrade && rollout.CatchUpDue(p.Release, p.Parked, d.See(late)) {
-		p = late
+	first := p.OrRelease(p.Default())
+	if fsm.Keyed(p.Cluster.Level, first) && rollout.CatchUpDue(p.Release, p.Parked, d.See(p, nil)) {
+		first = p.OrRelease(nil) // a patch or a restart must not hide the release from a late member
 	}
-	acted, err = d.driveShown(ctx, p)
-	for _, up := range p.Others {
+	acted, err = d.driveFirst(ctx, p, first)
+	for _, up := range p.Beside(first) {
 		if acted && err == nil {
 			break
 		}
-		otherActed, otherErr := d.of(p.For(up)).drive(ctx, p.For(up))
+		otherActed, otherErr := d.of(p, up).drive(ctx, p, up)
 		acted = acted || otherActed
 		err = errors.Join(err, otherErr)
 	}
 	return acted, err
 }
 
-// of returns the Driver that keeps the clocks and answers for the run in p.
-func (d *Driver) of(p ledger.Picture) *Driver {
-	if !fsm.Keyed(p.Cluster.Level, p.Upgrade) {
+// of returns the Driver that keeps the clocks and answers for a run.
+func (d *Driver) of(p ledger.Picture, up *model.Upgrade) *Driver {
+	if !fsm.Keyed(p.Cluster.Level, up) {
 		return d
 	}
 	if d.keyed == nil {
 		d.keyed = map[string]*Driver{}
 	}
-	if d.keyed[p.Upgrade.ID] == nil {
-		d.keyed[p.Upgrade.ID] = New(d.Config)
+	if d.keyed[up.ID] == nil {
+		d.keyed[up.ID] = New(d.Config)
 	}
-	return d.keyed[p.Upgrade.ID]
+	return d.keyed[up.ID]
 }
 
 // answersAge is how long rollout.Dispatch uses the members' answers.
 const answersAge = 5 * time.Second
 
 // dispatch performs the next action of rollout.Dispatch.
-func (d *Driver) dispatch(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	if !d.leading || !kind.Dispatched(p.Upgrade) {
+func (d *Driver) dispatch(ctx context.Context, p ledger.Picture, up *model.Upgrade) (acted bool, err error) {
+	if !d.leading || !kind.Dispatched(up) {
 		return false, nil
 	}
 	if d.Now().Sub(d.asked) > answersAge {
 		d.answered = nil
 	}
-	switch a := rollout.Dispatch(p.Upgrade, d.See(p)); {
+	switch a := rollout.Dispatch(up, d.See(p, up)); {
 	case a.Op != "":
 		return true, d.Propose(ctx, a.Op, a.Body)
 	case a.Do == rollout.Ping:
 		var found Survey
-		found, err = d.Services.Survey(ctx, p)
+		found, err = d.Services.Survey(ctx, p, up)
 		d.answered, d.reasons = found.Healthy, found.Reasons
 		d.asked = d.Now()
 	case a.Do != "":
-		err = d.Services.Do(ctx, p, a)
+		err = d.Services.Do(ctx, p, up, a)
 	default:
 		return false, nil
 	}

@@ -16,7 +16,9 @@ import (
 
 type willingSubject struct{ Subject }
 
-func (willingSubject) Do(context.Context, ledger.Picture, rollout.Action) error { return nil }
+func (willingSubject) Do(context.Context, ledger.Picture, *model.Upgrade, rollout.Action) error {
+	return nil
+}
 
 func TestQueue_FollowsProgress(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -38,7 +40,7 @@ func TestQueue_FollowsProgress(t *testing.T) {
 				up.Members = append(up.Members, model.Progress{ID: strconv.Itoa(i)})
 			}
 			second := 0
-			for errors.Is(d.do(t.Context(), rollout.Action{Do: effect}, ledger.Picture{Upgrade: up}), ErrPending) {
+			for errors.Is(d.do(t.Context(), rollout.Action{Do: effect}, ledger.Picture{Runs: []*model.Upgrade{up}}, up), ErrPending) {
 				second++
 				now = now.Add(time.Second)
 				for i := range (second - c.after) / c.every {

@@ -15,11 +15,11 @@ import (
 type Subject interface {
 	// Survey asks every host whether its instance is healthy, and which one leads. The tables
 	// pick the next host by the answers.
-	Survey(ctx context.Context, p ledger.Picture) (Survey, error)
+	Survey(ctx context.Context, p ledger.Picture, up *model.Upgrade) (Survey, error)
 	// Prepared returns the attempt that this member is ready to claim a turn for, or 0.
 	Prepared(up *model.Upgrade) int
 	// Do performs an effect on this member. The same effect may be requested again.
-	Do(ctx context.Context, p ledger.Picture, a rollout.Action) error
+	Do(ctx context.Context, p ledger.Picture, up *model.Upgrade, a rollout.Action) error
 }
 
 // Survey holds the hosts' answers.

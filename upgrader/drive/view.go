@@ -39,26 +39,26 @@ type waitState struct {
 
 // begin runs before every decision. If a new wait has begun, it discards the previous wait's
 // answers and starts the clocks.
-func (d *Driver) begin(p ledger.Picture) {
-	d.view = d.currentView(p)
-	if d.leading && p.Upgrade != nil {
-		d.measure(p, d.Now())
-		rollout.Baked(&d.bake, p.Upgrade, d.Now())
+func (d *Driver) begin(p ledger.Picture, up *model.Upgrade) {
+	d.view = d.currentView(p, up)
+	if d.leading && up != nil {
+		d.measure(p, up, d.Now())
+		rollout.Baked(&d.bake, up, d.Now())
 	}
 }
 
 // currentView returns the view for the current wait.
-func (d *Driver) currentView(p ledger.Picture) view {
+func (d *Driver) currentView(p ledger.Picture, up *model.Upgrade) view {
 	if !d.Cluster.Leading() {
 		return view{}
 	}
 	v, wait := d.view, ""
-	if p.Upgrade != nil {
-		wait = d.waitKey(p)
+	if up != nil {
+		wait = d.waitKey(p, up)
 	}
 	if v.wait != wait {
 		v.wait, v.waitState = wait, waitState{}
-		if kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil { // one survey serves several grants; see answersAge
+		if kind.Dispatched(up) && up.Turn != nil { // one survey serves several grants; see answersAge
 			v.waitState = waitState{answered: d.answered, reasons: d.reasons, asked: d.asked}
 		}
 	}
@@ -69,12 +69,11 @@ func (d *Driver) currentView(p ledger.Picture) view {
 // yielding is the key of the wait for other work, a blackout or an alert. The run's own wait starts over after it.
 const yielding = "other work"
 
-func (d *Driver) waitKey(p ledger.Picture) string {
-	up := p.Upgrade
+func (d *Driver) waitKey(p ledger.Picture, up *model.Upgrade) string {
 	if up.Outage.Active() { // it waits for nothing else
 		return rollout.WaitKey(up, true)
 	}
-	held := up.Turn == nil && !spec.Baking(up) && len(d.held(p)) > 0 // a bake has no deadline anyway
+	held := up.Turn == nil && !spec.Baking(up) && len(d.held(p, up)) > 0 // a bake has no deadline anyway
 	if up.Paused == nil && (held || rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "") {
 		return yielding
 	}
@@ -82,7 +81,7 @@ func (d *Driver) waitKey(p ledger.Picture) string {
 }
 
 // held returns rollout.Observed.Held.
-func (d *Driver) held(p ledger.Picture) map[string]string {
+func (d *Driver) held(p ledger.Picture, up *model.Upgrade) map[string]string {
 	if p.Holds.Empty() {
 		return nil
 	}
@@ -90,7 +89,7 @@ func (d *Driver) held(p ledger.Picture) map[string]string {
 		p.Holds = p.Holds.ForLeader(d.Self.Boot)
 	}
 	held := map[string]string{}
-	for _, h := range p.DueHolds(p.Upgrade, d.Now()) {
+	for _, h := range p.DueHolds(up, d.Now()) {
 		for _, id := range h.Hosts {
 			held[id] = h.Why
 		}
@@ -100,31 +99,31 @@ func (d *Driver) held(p ledger.Picture) map[string]string {
 
 // measure updates the wait timers. Each timer continues from the elapsed time that earlier leaders
 // recorded.
-func (v *view) measure(p ledger.Picture, now time.Time) (waited, soaked, idled time.Duration) {
-	waited = v.clock.Passed(rollout.RecordedWait(p.Upgrade), v.wait, now)
-	return waited, rollout.Soaked(&v.soak, p.Upgrade, now), rollout.Idled(&v.stall, p.Upgrade, p.Job, now)
+func (v *view) measure(p ledger.Picture, up *model.Upgrade, now time.Time) (waited, soaked, idled time.Duration) {
+	waited = v.clock.Passed(rollout.RecordedWait(up), v.wait, now)
+	return waited, rollout.Soaked(&v.soak, up, now), rollout.Idled(&v.stall, up, p.JobOf(up), now)
 }
 
-// See returns this member's observations for p, without side effects.
-func (d *Driver) See(p ledger.Picture) rollout.Observed {
-	v := d.currentView(p)
+// See returns this member's observations for a run, which may be nil. It has no side effects.
+func (d *Driver) See(p ledger.Picture, up *model.Upgrade) rollout.Observed {
+	v := d.currentView(p, up)
 	s := rollout.Observed{
 		Me: d.Self.ID, Boot: d.Self.Boot, Leading: v.leading, Voters: d.Cluster.Voters(),
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
-		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.Job, Maintenance: p.Maintenance != nil,
+		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.JobOf(up), Maintenance: len(p.Maintenances) > 0,
 		Estate: p.Estate(), Yields: v.wait == yielding, Absent: d.absences(), Owed: p.ServiceData.Owed,
 		OpenAttempts: p.ServiceData.Attempts,
 	}
-	if p.Upgrade == nil {
+	if up == nil {
 		return s
 	}
-	s.Armed, s.Open = d.subject(p.Upgrade).Prepared(p.Upgrade), d.open(p.Upgrade)
-	s.Held = d.held(p)
-	s.Maintenance = s.Maintenance && !p.Upgrade.Options.Beside()
+	s.Armed, s.Open = d.subject(up).Prepared(up), d.open(up)
+	s.Held = d.held(p, up)
+	s.Maintenance = s.Maintenance && !up.Options.Beside()
 	if v.leading {
-		s.Baked = rollout.Baked(&v.bake, p.Upgrade, d.Now())
-		s.Waited, s.Soaked, s.Idled = v.measure(p, d.Now())
+		s.Baked = rollout.Baked(&v.bake, up, d.Now())
+		s.Waited, s.Soaked, s.Idled = v.measure(p, up, d.Now())
 	}
 	return s
 }
@@ -152,15 +151,16 @@ const (
 
 // Nap returns how long this member may sleep if the record does not change.
 func (d *Driver) Nap(p ledger.Picture) time.Duration {
-	if p.Upgrade = p.Record(); p.Upgrade == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
+	up := p.OrRelease(p.Default())
+	if up == nil || !d.Cluster.Leading() || !rollout.UnderWay(up) {
 		return idle
 	}
 	sleep := idle
-	for _, turn := range p.Upgrade.Turns() {
-		row := p.Upgrade.Member(turn.Member)
-		if row != nil && row.Step == model.StepProbation && !kind.Of(p.Upgrade).AnyProcessResumes {
-			passed := d.clock.Passed(p.Upgrade.Wait, rollout.WaitKey(p.Upgrade, true), d.Now()) - turn.ProbationAt
-			sleep = min(sleep, max(p.Upgrade.Options.Probation-passed, soon))
+	for _, turn := range up.Turns() {
+		row := up.Member(turn.Member)
+		if row != nil && row.Step == model.StepProbation && !kind.Of(up).AnyProcessResumes {
+			passed := d.clock.Passed(up.Wait, rollout.WaitKey(up, true), d.Now()) - turn.ProbationAt
+			sleep = min(sleep, max(up.Options.Probation-passed, soon))
 		}
 	}
 	return sleep

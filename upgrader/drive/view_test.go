@@ -22,7 +22,7 @@ func TestSee_NewLeaderContinuesWave(t *testing.T) {
 		d := newDriver(fakePeers{})
 		d.Now = func() time.Time { return time.Time{} }
 		up.Wait = recorded
-		if got := d.See(ledger.Picture{Upgrade: up}).Waited; got != want {
+		if got := d.See(ledger.Picture{Runs: []*model.Upgrade{up}}, up).Waited; got != want {
 			t.Errorf("with the record %+v, the wave has lasted for %s, want %s", recorded, got, want)
 		}
 	}

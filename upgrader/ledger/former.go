@@ -44,7 +44,7 @@ func (p Picture) Shown() map[string]model.Member {
 // ReadFormer returns p with the removed members of its runs and of past in Former.
 func ReadFormer(r Records, p Picture, past ...model.Upgrade) (Picture, error) {
 	runs := slices.Clone(past)
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		runs = append(runs, *up)
 	}
 	err := r.View(func(v *fsm.View) (err error) {

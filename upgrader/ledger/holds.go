@@ -33,12 +33,12 @@ func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []lease.RunHold {
 	return p.Holds.Of(up, p.Estate(), now)
 }
 
-// HoldsOnStart returns the blackouts and the alerts that p's run would meet if it were started with these options.
-func (p Picture) HoldsOnStart(o model.Options, at time.Time) []lease.RunHold {
+// HoldsOnStart returns the blackouts and the alerts that a run would meet if it were started with these options.
+func (p Picture) HoldsOnStart(run *model.Upgrade, o model.Options, at time.Time) []lease.RunHold {
 	if p.Holds.Empty() {
 		return nil
 	}
-	up := *p.Upgrade
+	up := *run
 	up.Options = o
 	up.Members = rollout.RowsOf(&up, p.Members, p.Origin, o.Exclude, Stamp())
 	return p.Holds.Of(&up, p.Estate(), at)

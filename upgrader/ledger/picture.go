@@ -6,80 +6,49 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Picture is a consistent snapshot of the upgrade record and its context.
+// Picture is a consistent snapshot of the runs and their context. Code that handles one run takes it as an argument.
+// Pictures share their lists and maps, so nobody may change those.
 type Picture struct {
-	Cluster  model.Cluster
-	Members  map[string]model.Member
-	Staging  *model.Staging
-	Upgrade  *model.Upgrade
-	Release  *model.Upgrade          // the last finished upgrade, if it has been unstaged
-	Job      *model.Job              // the record's current migration job
-	Unable   map[string]string       // by ID, why a member cannot work; for display only
-	NoLeader string                  // why this member knows no leader, or ""; for display only
-	Former   map[string]model.Member // Members and the removed members of some runs; see Shown
-	Past     []model.Upgrade         // ended upgrades; loaded only by WithPast
-	LeftOut  model.LeftOutReasons    // for display only; see ReadLeftOut
-	Troubles fsm.Troubles            // for display only
-	Calls    []model.OperatorCall    // why patching needs a person; for display only
-	LeftDown []model.LeftDown
+	Cluster    model.Cluster
+	Members    map[string]model.Member
+	Labels     map[string]model.Labels // by member ID
+	Restarting string                  // see fsm.View.Restarting
 
-	Parked       []model.Upgrade    // finished upgrades of services that a host has yet to catch up with
-	Maintenance  *model.Maintenance // the oldest maintenance, or nil
+	Staging *model.Staging
+	Runs    []*model.Upgrade      // that of the staged package, and then the others, newest first
+	Release *model.Upgrade        // the last finished upgrade of Theseus, if it has left Runs
+	Parked  []model.Upgrade       // finished upgrades of services that a host has yet to catch up with
+	Past    []model.Upgrade       // ended upgrades; loaded only by WithPast
+	Jobs    map[string]*model.Job // the current migration jobs of Runs and Release, by the ID of the run
+
+	Maintenances []model.Maintenance // oldest first
 	Preparations []model.Preparation
-
-	Others           []*model.Upgrade        // the runs on record other than Upgrade; see For
-	MoreMaintenances []model.Maintenance     // those other than Maintenance
-	Labels           map[string]model.Labels // by member ID
-	Restarting       string                  // see fsm.View.Restarting
+	LeftDown     []model.LeftDown
 
 	Holds     lease.HoldRecord
 	Approving []model.PatchSchedule // the schedules that require approval
 
 	Migrations  model.MigrationRecord
 	ServiceData model.ServiceData
-	ReleaseJob  *model.Job // the current migration job of Release, even if another run is on record
+
+	// The following fields are only for display.
+	Unable   map[string]string       // by ID, why a member cannot work
+	NoLeader string                  // why this member knows no leader, or ""
+	Former   map[string]model.Member // Members and the removed members of some runs; see Shown
+	LeftOut  model.LeftOutReasons    // see ReadLeftOut
+	Troubles fsm.Troubles
+	Calls    []model.OperatorCall // why patching needs a person
 }
 
-// Record returns the upgrade that the loop acts on. If nothing is staged or being staged, that is
-// the running release, so that lagging members can catch up.
-func (p Picture) Record() *model.Upgrade {
-	if p.Upgrade == nil && p.Staging == nil {
-		return p.Release
-	}
-	return p.Upgrade
-}
-
-// Daemon returns p without any run or staging that does not replace the theseusd binary.
-func (p Picture) Daemon() Picture {
-	if !kind.Of(p.Upgrade).MovesCluster {
-		p.Upgrade = nil
-	}
-	if p.Staging != nil && !kind.OfArchive(p.Staging.Archive).MovesCluster {
-		p.Staging = nil
-	}
-	return p
-}
-
-// ByID returns the run or release with that ID, or nil.
-func (p Picture) ByID(id string) *model.Upgrade {
-	for _, up := range append(p.Runs(), p.Release) {
-		if up != nil && up.ID == id {
-			return up
-		}
-	}
-	return nil
-}
-
-// Outages returns the outage of the staged package, and those that earlier packages have left.
+// Outages returns the outages of the runs, and those that earlier packages have left.
 func (p Picture) Outages() []model.Outage {
 	all := slices.Clone(p.ServiceData.Outages)
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if up.Outage != nil {
 			all = append(all, *up.Outage)
 		}
@@ -212,11 +181,22 @@ func Read(v *fsm.View) (p Picture, err error) {
 	if p.LeftDown, err = v.LeftDown(); err != nil {
 		return p, err
 	}
-	if p.ReleaseJob, err = JobAtWork(v, p.Release); err != nil {
-		return p, err
-	}
-	p.Job, err = JobAtWork(v, p.Record())
+	err = p.readJobs(v)
 	return p, err
+}
+
+func (p *Picture) readJobs(v *fsm.View) error {
+	p.Jobs = map[string]*model.Job{}
+	for _, up := range p.RunsAndRelease() {
+		j, err := JobAtWork(v, up)
+		if err != nil {
+			return err
+		}
+		if j != nil {
+			p.Jobs[up.ID] = j
+		}
+	}
+	return nil
 }
 
 // Named returns the member with that ID or name.

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -43,7 +44,7 @@ func Asked(ctx context.Context, l Log, question json.RawMessage) (*model.Upgrade
 	if err != nil {
 		return nil, err
 	}
-	for _, up := range append(p.Runs(), p.ForLateMembers().Record()) {
+	for _, up := range append(slices.Clone(p.Runs), p.OrRelease(p.Staged())) {
 		if up != nil && up.ID == q.ID {
 			return up, nil
 		}

@@ -44,24 +44,23 @@ func (r *Runner) runReadOnly(ctx context.Context, up *model.Upgrade, m model.Mig
 
 // Complete automatically completes an upgrade that migrated data, if the final check passes. Otherwise it
 // schedules the migrations to run again.
-func (r *Runner) Complete(ctx context.Context, p ledger.Picture) error {
-	left, err := r.finalCheck(ctx, p.Upgrade, func() { r.Loop.Busy(Limit) })
+func (r *Runner) Complete(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
+	left, err := r.finalCheck(ctx, up, func() { r.Loop.Busy(Limit) })
 	if err != nil {
 		return fmt.Errorf("check the migrated data: %w", err)
 	}
 	if len(left) > 0 {
-		return r.remigrate(ctx, p.Upgrade, left)
+		return r.remigrate(ctx, up, left)
 	}
-	a := rollout.Completion(p.Upgrade, rollout.Observed{Gate: p.Cluster.Version})
+	a := rollout.Completion(up, rollout.Observed{Gate: p.Cluster.Version})
 	return r.record(ctx, a.Op, a.Body)
 }
 
 // Ready returns an error if the upgrade's data prevents completion: a migration is unfinished, or the final
 // check finds unmigrated data. In the second case the migration is scheduled again.
-func (r *Runner) Ready(ctx context.Context, p ledger.Picture) error {
-	up := p.Upgrade
+func (r *Runner) Ready(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
-		return model.Problemf(model.Conflict, "the upgrade to %s waits for %s; `theseus system upgrade progress` shows the progress", up.Archive.Version, report.DataText(p, names))
+		return model.Problemf(model.Conflict, "the upgrade to %s waits for %s; `theseus system upgrade progress` shows the progress", up.Archive.Version, report.DataText(p, up, names))
 	}
 	left, err := r.finalCheck(ctx, up, func() {})
 	if err != nil || len(left) == 0 {

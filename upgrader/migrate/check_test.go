@@ -18,14 +18,14 @@ const (
 
 func TestComplete_AfterFinalCheckPasses(t *testing.T) {
 	p, r := finished(t, map[string]string{sample.Form: clean, sample.Index: clean})
-	if err := r.Ready(t.Context(), p.look()); err != nil {
+	if err := r.Ready(t.Context(), p.look(), p.look().Default()); err != nil {
 		t.Errorf("Ready: %v", err)
 	}
 	if p.busy != 0 {
 		t.Errorf("Ready marked the loop busy for %s", p.busy)
 	}
-	p.do(r.Complete(t.Context(), p.look()))
-	if now := p.look(); !now.Upgrade.Completed || now.Cluster.Version != "1.1.0" || p.busy != 2*Limit {
+	p.do(r.Complete(t.Context(), p.look(), p.look().Default()))
+	if now := p.look(); !now.Default().Completed || now.Cluster.Version != "1.1.0" || p.busy != 2*Limit {
 		t.Errorf("the cluster is at %s, the loop was busy for %s", now.Cluster.Version, p.busy)
 	}
 	if left, err := os.ReadDir(r.directory()); err != nil || len(left) > 0 {
@@ -37,15 +37,15 @@ func TestComplete_RerunsMigrationForLeftoverData(t *testing.T) {
 	for _, byItself := range []bool{true, false} {
 		p, r := finished(t, map[string]string{sample.Form: clean, sample.Index: dirty})
 		if byItself {
-			p.do(r.Complete(t.Context(), p.look()))
-		} else if err := r.Ready(t.Context(), p.look()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the final check of "+sample.Index+": exit status 1: 5 items are old; the migration runs again") {
+			p.do(r.Complete(t.Context(), p.look(), p.look().Default()))
+		} else if err := r.Ready(t.Context(), p.look(), p.look().Default()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the final check of "+sample.Index+": exit status 1: 5 items are old; the migration runs again") {
 			t.Errorf("Ready = %v", err)
 		}
-		up := p.look().Upgrade
+		up := p.look().Default()
 		if up.Completed || !slices.Equal(up.Migrated, []string{sample.Form}) || !strings.Contains(up.Transcript[len(up.Transcript)-1], "the final check found unmigrated data: "+sample.Index) {
 			t.Errorf("afterwards it is %+v", up)
 		}
-		if err := r.Ready(t.Context(), p.look()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the upgrade to 1.1.0 waits for") {
+		if err := r.Ready(t.Context(), p.look(), p.look().Default()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the upgrade to 1.1.0 waits for") {
 			t.Errorf("while data is to be migrated: %v", err)
 		}
 	}

@@ -15,7 +15,7 @@ func newPacedJob(t *testing.T, ask fsm.JobMigrate) (c *testMember, id string, p 
 	c = newTestMember(t, model.Migration{Name: "m", Phase: model.Migrate, Images: map[string]string{}})
 	ask.Upgrade, ask.Action = upgradeID, "m"
 	c.done(fsm.OpJobMigrate, ask)
-	job := c.look().Job
+	job := c.look().JobOf(c.look().Default())
 	p = newThrottle(c.store, *job)
 	p.since = p.since.Add(-time.Second)
 	return c, job.ID, p

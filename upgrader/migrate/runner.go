@@ -118,7 +118,7 @@ func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) 
 	if err != nil {
 		return c, false, err
 	}
-	up := p.Daemon().Record()
+	up := p.OwnOrRelease()
 	if up == nil || up.Archive.Migration(name) == nil {
 		return r.carriedByService(p, name)
 	}

@@ -16,13 +16,14 @@ import (
 // otherwise the newest earlier one whose version the hosts still run.
 func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigrate, known bool, err error) {
 	has := func(up *model.Upgrade) bool { return up.OfServices() && up.Archive.Migration(name) != nil }
-	if up := p.Upgrade; has(up) && up.Archive.Migration(name).AtStart {
-		return c, true, refuseAtStart(*up.Archive.Migration(name))
+	staged := p.Staged()
+	if has(staged) && staged.Archive.Migration(name).AtStart {
+		return c, true, refuseAtStart(*staged.Archive.Migration(name))
 	}
-	if up := p.Upgrade; has(up) && up.Runs > 0 {
-		c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members, Owed: p.ServiceData.Owed}, name)
+	if has(staged) && staged.Runs > 0 {
+		c, due := rollout.MigrationNow(staged, rollout.Observed{Members: p.Members, Owed: p.ServiceData.Owed}, name)
 		if !due {
-			return c, true, refuseEarly(up, name)
+			return c, true, refuseEarly(staged, name)
 		}
 		if c.Service == nil {
 			return c, true, refuseMixed(name)
@@ -49,8 +50,8 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 	switch {
 	case known:
 		return c, true, refuseMixed(name)
-	case has(p.Upgrade):
-		return c, true, refuseEarly(p.Upgrade, name)
+	case has(staged):
+		return c, true, refuseEarly(staged, name)
 	}
 	return c, false, nil
 }

@@ -19,8 +19,8 @@ func patchOn(env string, phase model.Phase) *model.Upgrade {
 }
 
 func TestDueNotices_EveryRun(t *testing.T) {
-	p := ledger.Picture{Upgrade: patchOn("a", model.PhaseRolling), Others: []*model.Upgrade{patchOn("b", model.PhaseFailed)}}
-	p.Upgrade.Bake = &model.Bake{Over: true, Superseded: []string{"redis 7"}}
+	p := ledger.Picture{Runs: []*model.Upgrade{patchOn("a", model.PhaseRolling), patchOn("b", model.PhaseFailed)}}
+	p.Default().Bake = &model.Bake{Over: true, Superseded: []string{"redis 7"}}
 	var got []string
 	for _, n := range worded(p, patchOn("c", model.PhaseFinished), patchOn("d", model.PhaseFinished)) {
 		got = append(got, n.About.Upgrade+" "+n.Type)
@@ -32,13 +32,13 @@ func TestDueNotices_EveryRun(t *testing.T) {
 
 func TestHeldUp_MustLast(t *testing.T) {
 	s, began := New(&node.Node{}, nil, nil), time.Now()
-	p := ledger.Picture{Upgrade: patchOn("a", model.PhaseRolling)}
+	p := ledger.Picture{Runs: []*model.Upgrade{patchOn("a", model.PhaseRolling)}}
 	for _, step := range []struct {
 		minute time.Duration
 		waits  string
 		want   int
 	}{{0, "db is ill", 0}, {3, "", 0}, {6, "db is ill", 0}, {11, "db is ill", 1}} {
-		p.Upgrade.Members[0].Waits = step.waits
+		p.Default().Members[0].Waits = step.waits
 		if got := s.lasting(heldUp(p), began.Add(step.minute*time.Minute)); len(got) != step.want {
 			t.Errorf("%+v: got %v", step, got)
 		}
@@ -53,7 +53,7 @@ func TestDueNotices_Approval(t *testing.T) {
 		up.Members = append(up.Members, model.Progress{ID: "0", Step: model.StepDone})
 		up.Bake = &model.Bake{Wait: &approval}
 		change(up)
-		p := ledger.Picture{Cluster: model.Cluster{Level: level}, Upgrade: up}
+		p := ledger.Picture{Cluster: model.Cluster{Level: level}, Runs: []*model.Upgrade{up}}
 		for _, n := range slices.Concat(worded(p), heldUp(p)) {
 			types = append(types, n.Type)
 			ids = append(ids, n.ID)

@@ -17,7 +17,7 @@ func patchPicture() ledger.Picture {
 	for i := range u.Members {
 		u.Members[i].Image, u.Members[i].Host = "", &model.HostWork{Packages: []model.PackageChange{{Name: "libc6"}}}
 	}
-	return ledger.Picture{Members: sample.Members(), Upgrade: u}
+	return ledger.Picture{Members: sample.Members(), Runs: []*model.Upgrade{u}}
 }
 
 func TestDueNotices_Patch(t *testing.T) {
@@ -33,7 +33,7 @@ func TestDueNotices_Patch(t *testing.T) {
 		},
 	} {
 		p := patchPicture()
-		change(p.Upgrade)
+		change(p.Default())
 		if got := worded(p, nil); len(got) != 1 || !strings.Contains(got[0].Text, want) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
@@ -44,11 +44,11 @@ func TestDueNotices_Patch(t *testing.T) {
 // one alarm may be sent.
 func TestWaiting_OneAlarmForAbsentHost(t *testing.T) {
 	p := patchPicture()
-	u := sample.Turn(p.Upgrade, "n2", model.StepLeaving)
+	u := sample.Turn(p.Default(), "n2", model.StepLeaving)
 	u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n2 has not returned", Unanswered: true, At: "2026-12-22T00:15:00Z", Passed: 15 * time.Minute}
-	first := waiting(p)
+	first := waiting(p, p.Default())
 	u.Wait.At, u.Wait.Passed = "2026-12-22T00:18:01Z", 18*time.Minute
-	second := waiting(p)
+	second := waiting(p, p.Default())
 	if len(first) != 1 || len(second) != 1 || first[0].ID != second[0].ID || !strings.Contains(mustText(p, u), "theseus host give-up n2") {
 		t.Errorf("got %+v, and then %+v", first, second)
 	}
@@ -56,7 +56,7 @@ func TestWaiting_OneAlarmForAbsentHost(t *testing.T) {
 
 func TestMaintenanceReminder_Daily(t *testing.T) {
 	since := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
-	p := ledger.Picture{Members: sample.Members(), Maintenance: &model.Maintenance{ID: "m", Member: "n2", By: "eve", Reason: "a new disk", Since: model.Stamp(since)}}
+	p := ledger.Picture{Members: sample.Members(), Maintenances: []model.Maintenance{{ID: "m", Member: "n2", By: "eve", Reason: "a new disk", Since: model.Stamp(since)}}}
 	var hours []int
 	sent := map[string]bool{}
 	for hour := range 72 {
@@ -76,7 +76,7 @@ func TestMaintenanceReminder_Daily(t *testing.T) {
 
 func TestDueNotices_RetriedPatch(t *testing.T) {
 	p := patchPicture()
-	u := p.Upgrade
+	u := p.Default()
 	u.Phase, u.Runs, u.ScheduledTry = model.PhaseFailed, 1, 1
 	u.Archive.Hosts.Scheduled = &model.ScheduledPatch{}
 	if got := worded(p, nil); len(got) != 1 || !strings.Contains(got[0].Text, "tries again") {

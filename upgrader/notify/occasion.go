@@ -24,13 +24,13 @@ import (
 // dueNotices returns the messages for the runs on record and the newest ones in the history. It is
 // deterministic, so all members derive the same messages. Those about a run's end or wait get their text from withText.
 func dueNotices(p ledger.Picture, past ...*model.Upgrade) (all []model.Notice) {
-	for _, u := range slices.Concat(past, p.Runs()) {
+	for _, u := range slices.Concat(past, p.Runs) {
 		if u != nil && u.Started != "" {
 			all = append(all, audible(u, slices.Concat(superseded(p, u), reverted(p, u), ended(p, u))...)...)
 		}
 	}
-	for _, u := range p.Runs() {
-		all = append(all, audible(u, slices.Concat(approval(p, u), waiting(p.For(u)))...)...)
+	for _, u := range p.Runs {
+		all = append(all, audible(u, slices.Concat(approval(p, u), waiting(p, u))...)...)
 	}
 	return all
 }
@@ -123,15 +123,15 @@ func because(reason string) string {
 }
 
 // waiting returns the message that a started upgrade needs an operator. Failures are reported by ended.
-func waiting(p ledger.Picture) []model.Notice {
-	u := p.Upgrade
+func waiting(p ledger.Picture, up *model.Upgrade) []model.Notice {
+	u := up
 	if u.Phase == model.PhaseStaged || u.Phase == model.PhaseFailed {
 		return nil
 	}
-	if report.OnlyLacksApproval(p) { // it has its own type of message
+	if report.OnlyLacksApproval(p, up) { // it has its own type of message
 		return nil
 	}
-	w := report.Waiting(p)
+	w := report.Waiting(p, up)
 	if w == nil {
 		return nil
 	}
@@ -162,9 +162,9 @@ func approval(p ledger.Picture, u *model.Upgrade) []model.Notice {
 // heldUp returns a message for each run with an obstacle whose duration is not on record, such as a maintenance or a
 // sick cluster. The sender measures it.
 func heldUp(p ledger.Picture) (all []model.Notice) {
-	for _, u := range p.Runs() {
-		if why := report.LastingObstacle(p.For(u)); why != "" && report.Obstructed(u) == "" {
-			all = append(all, audible(u, waitNotice(p, u, report.Waiting(p.For(u)), why))...)
+	for _, u := range p.Runs {
+		if why := report.LastingObstacle(p, u); why != "" && report.Obstructed(u) == "" {
+			all = append(all, audible(u, waitNotice(p, u, report.Waiting(p, u), why))...)
 		}
 	}
 	return all
@@ -201,16 +201,15 @@ func commands(w *view.WaitingFor) (all string) {
 
 // maintenanceReminder returns one message for each whole day that a maintenance lasts.
 func maintenanceReminder(p ledger.Picture, now time.Time) (all []model.Notice) {
-	for _, m := range p.Maintenances() {
+	for _, m := range p.Maintenances {
 		since := timetext.Stored(m.Since)
 		days := now.Sub(since) / (24 * time.Hour)
 		if since.IsZero() || days < 1 {
 			continue
 		}
-		p.Maintenance = &m
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", p.Cluster.ID, m.ID, days))
 		all = append(all, model.Notice{ID: "msg_" + hex.EncodeToString(sum[:12]), Type: model.NoticeMaintenance,
-			Text:  "upgrades, patches and reboots may be blocked, because " + report.MaintenanceText(p),
+			Text:  "upgrades, patches and reboots may be blocked, because " + report.MaintenanceText(p, &m),
 			About: model.NoticeData{Cluster: p.Cluster.ID, Member: p.Members[m.Member].Name, Reason: m.Reason}})
 	}
 	return all

@@ -43,7 +43,7 @@ func TestDueNotices_ByState(t *testing.T) {
 		if c.u.Phase != model.PhaseStaged {
 			started(c.u)
 		}
-		p := ledger.Picture{Upgrade: c.u, Members: sample.Members(), Cluster: model.Cluster{ID: "c", Version: "1.0.0"}}
+		p := ledger.Picture{Runs: sample.Runs(c.u), Members: sample.Members(), Cluster: model.Cluster{ID: "c", Version: "1.0.0"}}
 		all := worded(p, nil)
 		var types []string
 		text := ""
@@ -69,7 +69,7 @@ func TestDueNotices_NamesRequester(t *testing.T) {
 		}
 	})
 	started(u)
-	all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
+	all := worded(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}, nil)
 	if len(all) != len(u.Members)+1 {
 		t.Fatalf("the messages are %+v", all)
 	}
@@ -86,12 +86,12 @@ func TestDueNotices_FromHistory(t *testing.T) {
 	started(past)
 	now := sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Runs = past.Runs + 1 })
 	started(now)
-	p := ledger.Picture{Upgrade: now, Members: sample.Members()}
+	p := ledger.Picture{Runs: []*model.Upgrade{now}, Members: sample.Members()}
 	if all := worded(p, past); len(all) != 1 || all[0].Type != model.NoticeFailed {
 		t.Errorf("the messages are %+v", all)
 	}
 	now.Runs = past.Runs
-	if one, other := worded(p, past), dueNotices(ledger.Picture{Upgrade: past, Members: p.Members}, nil); one[0].ID != other[0].ID {
+	if one, other := worded(p, past), dueNotices(ledger.Picture{Runs: []*model.Upgrade{past}, Members: p.Members}, nil); one[0].ID != other[0].ID {
 		t.Error("the ID changed when the run entered the history")
 	}
 }
@@ -123,7 +123,7 @@ func TestWaiting_NewIDPerReason(t *testing.T) {
 		if c.job != nil {
 			u.Job = c.job.ID
 		}
-		for _, n := range worded(ledger.Picture{Upgrade: u, Members: sample.Upgraded(c.on...), Job: c.job}, nil) {
+		for _, n := range worded(ledger.Picture{Runs: sample.Runs(u), Members: sample.Upgraded(c.on...), Jobs: sample.Jobs(u, c.job)}, nil) {
 			if n.Type != model.NoticeWaiting {
 				continue
 			}
@@ -142,12 +142,12 @@ func TestWaiting_SameIDDuringCatchUp(t *testing.T) {
 	u := sample.At(sample.Done(sample.Rollout(), "n1", "n2"), model.StepExcluded, "n3")
 	u.Phase, u.Since, u.Member("n3").Boot = model.PhaseFinished, "2026-12-22T00:01:00Z", "n3-boot1"
 	started(u)
-	p := ledger.Picture{Upgrade: u, Members: sample.Upgraded("n1", "n2")}
-	out := waiting(p)
+	p := ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Upgraded("n1", "n2")}
+	out := waiting(p, p.Default())
 	m := p.Members["n3"]
 	m.Boot = "n3-boot2"
 	p.Members["n3"] = m
-	if back := waiting(p); len(out) != 1 || len(back) != 1 || back[0].ID != out[0].ID {
+	if back := waiting(p, p.Default()); len(out) != 1 || len(back) != 1 || back[0].ID != out[0].ID {
 		t.Errorf("%+v\n%+v", out, back)
 	}
 }
@@ -157,7 +157,7 @@ func TestDueNotices_CauseOfRollback(t *testing.T) {
 	u.Phase, u.Back = model.PhaseFailed, model.BackDone
 	started(u)
 	u.Transcript = append(u.Transcript, "T rolling back to 1.0.0: n3: not verified within 1h")
-	all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
+	all := worded(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}, nil)
 	if len(all) != 1 || !strings.Contains(all[0].Text, "\nCause: n3: not verified within 1h\n") {
 		t.Errorf("the messages are %+v", all)
 	}
@@ -172,7 +172,7 @@ func TestDueNotices_RolledBackOrFailedType(t *testing.T) {
 		u := sample.Rollout()
 		u.Phase, u.Asked, u.Back = model.PhaseFailed, c.asked, c.back
 		started(u)
-		p := ledger.Picture{Upgrade: u, Members: sample.Members()}
+		p := ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}
 		all := worded(p, nil)
 		if len(all) != 1 || all[0].Type != c.want || !slices.Contains(model.NoticeTypes(), c.want) {
 			t.Errorf("%s: %+v, want one %s", c.name, all, c.want)

@@ -42,15 +42,15 @@ func (s *Sender) withAnswer(n model.Notice) (model.Notice, error) {
 		return n, err
 	}
 	isRun := func(u *model.Upgrade) bool { return u.RunID() == n.About.Upgrade }
-	i := slices.IndexFunc(p.Runs(), isRun)
+	i := slices.IndexFunc(p.Runs, isRun)
 	if i < 0 {
 		return s.withPastAnswer(p, n)
 	}
-	run := p.Runs()[i]
+	run := p.Runs[i]
 	if p, err = report.WithAlarms(p, s.Records, s.calls, run); err != nil {
 		return n, err
 	}
-	return withCall(withNeed(n, report.NeedsPerson(p.For(run))), run, p.Calls), nil
+	return withCall(withNeed(n, report.NeedsPerson(p, run)), run, p.Calls), nil
 }
 
 // withPastAnswer is withAnswer for a run that has left the record.
@@ -99,7 +99,7 @@ func debounce(p ledger.Picture, n model.Notice) time.Duration {
 	switch {
 	case n.Type == model.NoticeWaiting:
 		return waitDebounce
-	case n.Type == model.NoticeFailed && slices.ContainsFunc(p.Runs(), mayRecover):
+	case n.Type == model.NoticeFailed && slices.ContainsFunc(p.Runs, mayRecover):
 		return repairDebounce
 	}
 	return 0

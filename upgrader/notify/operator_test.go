@@ -25,14 +25,14 @@ func TestNeedsOperator_FailedPatch(t *testing.T) {
 				Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Purpose: purpose}}},
 				Members: []model.Progress{{ID: "n1", Step: model.StepFailed, Attempt: 1, Claimed: "then", Host: work}}}
 			started(u)
-			all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()})
+			all := worded(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()})
 			silent := undone && purpose == model.PatchSearch
 			if (len(all) == 0) != silent || !silent && announcesFault(all[0], u) == undone {
 				t.Errorf("%s, undone %v: the messages are %+v", purpose, undone, all)
 			}
 			for _, n := range all {
 				called := withCall(n, u, []model.OperatorCall{{Command: "other"}, {Run: "u", Command: "undo"}})
-				if delay := debounce(ledger.Picture{Upgrade: u}, n); (delay == 0) != undone || called.About.Choices[0] != "undo" {
+				if delay := debounce(ledger.Picture{Runs: []*model.Upgrade{u}}, n); (delay == 0) != undone || called.About.Choices[0] != "undo" {
 					t.Errorf("%s, undone %v: %+v after %s", purpose, undone, called, delay)
 				}
 			}
@@ -59,7 +59,7 @@ func TestSearch_ReportsItsResult(t *testing.T) {
 			u.Withheld = append(u.Withheld, model.PackageVersion{Package: name, Version: "2", Source: name})
 		}
 		started(u)
-		all := worded(ledger.Picture{Upgrade: u, Members: sample.Members()})
+		all := worded(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()})
 		if len(all) != want {
 			t.Fatalf("with the suspects %s, the messages are %+v", suspects, all)
 		}

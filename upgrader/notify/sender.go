@@ -147,7 +147,7 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duratio
 		return 0, err
 	}
 	soon, added := idle, false
-	if slices.ContainsFunc(p.Runs(), func(u *model.Upgrade) bool { return u.Status() == "working" }) {
+	if slices.ContainsFunc(p.Runs, func(u *model.Upgrade) bool { return u.Status() == "working" }) {
 		soon = time.Minute // an obstacle ages, and a window opens, without a change of the records
 	}
 	for _, n := range slices.Concat(dueNotices(p, s.past...), s.lasting(heldUp(p), now), maintenanceReminder(p, now)) {

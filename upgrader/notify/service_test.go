@@ -12,7 +12,7 @@ func TestDueNotices_IncludeServiceName(t *testing.T) {
 	u := &model.Upgrade{ID: "u", From: "7.0", Phase: model.PhaseFailed, Started: "2026-11-21T10:00:00Z", Final: "it exits",
 		Archive: model.Archive{Service: "redis", Version: "7.0", Services: []model.ServiceBuild{{Name: "sentinel", Version: "7.0", Image: "sha256:ff"}}},
 		Members: []model.Progress{{ID: "1", Service: "sentinel", Step: model.StepReverted, Attempt: 1, From: "7.0", Image: "sha256:aa"}}}
-	all := worded(ledger.Picture{Upgrade: u, Members: map[string]model.Member{"1": {Name: "n1"}}}, nil)
+	all := worded(ledger.Picture{Runs: []*model.Upgrade{u}, Members: map[string]model.Member{"1": {Name: "n1"}}}, nil)
 	want := [][2]string{
 		{"sentinel", "sentinel on n1 was reverted from 7.0 (ff) to 7.0 (aa)"},
 		{"redis", "The upgrade of redis to 7.0 (ff) has failed."},
@@ -33,7 +33,7 @@ func TestDueNotices_FinalizeIsPending(t *testing.T) {
 		u := &model.Upgrade{ID: "u", Phase: model.PhaseFinished, Finalize: &model.Finalization{Done: []string{done}},
 			Archive: model.Archive{Service: "db", Services: []model.ServiceBuild{{Name: "db", Commands: []string{"finalize"}}}},
 			Members: []model.Progress{{ID: "1", Service: "db", Step: model.StepDone}}}
-		if text := mustText(ledger.Picture{Upgrade: u}, u); strings.Contains(text, "waits for the finalize command of db") != want {
+		if text := mustText(ledger.Picture{Runs: []*model.Upgrade{u}}, u); strings.Contains(text, "waits for the finalize command of db") != want {
 			t.Errorf("with %q finalized: %s", done, text)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // withText gives a new message its text, unless it has one. That reads large records, so it is not done for each message
 // that is due.
 func (s *Sender) withText(p ledger.Picture, n model.Notice) (model.Notice, error) {
-	runs := slices.Concat(p.Runs(), s.past)
+	runs := slices.Concat(p.Runs, s.past)
 	i := slices.IndexFunc(runs, func(u *model.Upgrade) bool { return u != nil && u.RunID() == n.About.Upgrade })
 	if n.Text != "" || i < 0 {
 		return n, nil
@@ -37,8 +37,8 @@ func (s *Sender) withText(p ledger.Picture, n model.Notice) (model.Notice, error
 // textOf returns the summary of a run, which may be from the history. It quotes no output of a migration or a backup.
 func textOf(p ledger.Picture, u *model.Upgrade) (string, error) {
 	var run view.Run
-	if slices.Contains(p.Runs(), u) {
-		run = report.View(p.For(u))
+	if slices.Contains(p.Runs, u) {
+		run = report.View(p, u)
 	} else {
 		run = report.PastView(p, *u)
 	}

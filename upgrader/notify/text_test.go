@@ -26,7 +26,7 @@ func mustText(p ledger.Picture, u *model.Upgrade) string {
 func worded(p ledger.Picture, past ...*model.Upgrade) []model.Notice {
 	all := dueNotices(p, past...)
 	for i, n := range all {
-		for _, u := range append(p.Runs(), past...) {
+		for _, u := range append(p.Runs, past...) {
 			if n.Text == "" && u != nil && u.RunID() == n.About.Upgrade {
 				all[i].Text = mustText(p, u)
 			}
@@ -38,7 +38,7 @@ func worded(p ledger.Picture, past ...*model.Upgrade) []model.Notice {
 // A wait that needs nobody is announced only once it has lasted. Its golden file has the text that it would get.
 func TestEndings_Messages(t *testing.T) {
 	endings.Each(t, func(t *testing.T, name string, e endings.Ending[ledger.Picture]) {
-		run := e.Picture.Upgrade
+		run := e.Picture.Default()
 		var text string
 		for _, n := range worded(e.Picture) {
 			if n.About.Upgrade == run.RunID() {
@@ -57,7 +57,7 @@ func TestText_QuotesNoOutput(t *testing.T) {
 	u := &model.Upgrade{ID: "u", From: "1.0", Phase: model.PhaseFailed, Started: "2026-11-21T10:00:00Z", Final: reason,
 		Archive: model.Archive{Service: "shop", Version: "2.0", Services: []model.ServiceBuild{{Name: "shop"}}},
 		Members: []model.Progress{{ID: "1", Service: "shop", Step: model.StepReverted, Attempt: 1, Reason: reason}}}
-	for _, n := range worded(ledger.Picture{Upgrade: u, Members: map[string]model.Member{"1": {Name: "n1"}}}, nil) {
+	for _, n := range worded(ledger.Picture{Runs: []*model.Upgrade{u}, Members: map[string]model.Member{"1": {Name: "n1"}}}, nil) {
 		if strings.Contains(n.Text, "ann@") || !strings.Contains(n.Text, "schema: on n1, run failed (exit status 1)") {
 			t.Errorf("%s: %s", n.Type, n.Text)
 		}

@@ -89,23 +89,20 @@ type turn struct{ member, service string }
 
 // turnsIn returns the turns that are running, including those of late members and a maintenance.
 func turnsIn(p ledger.Picture) map[turn]bool {
-	upgrades := append(p.Runs(), p.Release)
+	upgrades := p.RunsAndRelease()
 	for i := range p.Parked {
 		upgrades = append(upgrades, &p.Parked[i])
 	}
 	running := []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
 	all := map[turn]bool{}
 	for _, u := range upgrades {
-		if u == nil {
-			continue
-		}
 		for _, row := range u.Members {
 			if slices.Contains(running, row.Step) && u.TurnOf(row.ID) != nil {
 				all[turn{row.ID, row.Service}] = true
 			}
 		}
 	}
-	for _, m := range p.Maintenances() {
+	for _, m := range p.Maintenances {
 		all[turn{member: m.Member}] = true
 	}
 	return all

@@ -232,7 +232,7 @@ func TestSurvey_TroublesDuringTurns(t *testing.T) {
 	} {
 		c.row.ID = "n1"
 		p := ledger.Picture{Members: map[string]model.Member{"n1": {Services: []model.Instance{{Service: "kv"}}}},
-			Upgrade: &model.Upgrade{Phase: c.phase, Turn: &model.Turn{Member: "n1"}, Members: []model.Progress{c.row}}}
+			Runs: []*model.Upgrade{{Phase: c.phase, Turn: &model.Turn{Member: "n1"}, Members: []model.Progress{c.row}}}}
 		seen := survey(p, []model.Peer{{ConsensusID: "n1", Offline: c.offline}}, false, nil)
 		member := seen[troubleSubject{kind: model.NoticeMemberDown, member: "n1"}].state
 		service := seen[troubleSubject{kind: model.NoticeServiceUnhealthy, service: "kv", member: "n1"}].state

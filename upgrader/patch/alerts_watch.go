@@ -85,7 +85,7 @@ func (s *Service) askSource(ctx context.Context, p ledger.Picture, source lease.
 }
 
 func answerOf(p ledger.Picture, source lease.AlertSource, series []string, err error) lease.AlertAnswer {
-	a := lease.AlertAnswer{Series: series, At: ledger.Stamp(), Baking: slices.ContainsFunc(p.Runs(), spec.Baking)}
+	a := lease.AlertAnswer{Series: series, At: ledger.Stamp(), Baking: slices.ContainsFunc(p.Runs, spec.Baking)}
 	if err != nil {
 		a.Error = ledger.Brief(err)
 	}

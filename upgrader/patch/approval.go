@@ -29,7 +29,7 @@ func (s *Service) ApprovalList(run string) (model.ApprovalList, error) {
 }
 
 func approvable(p ledger.Picture, run string) (*model.Upgrade, error) {
-	open := those(p.Runs(), func(up *model.Upgrade) bool { return target.Is(run, up.ID) })
+	open := those(p.Runs, func(up *model.Upgrade) bool { return target.Is(run, up.ID) })
 	if len(open) == 0 {
 		return nil, model.Problemf(model.NotFound, "there is no open run %.80q: see `theseus run list`", run).About("runs", run)
 	}

@@ -24,7 +24,7 @@ func (c *cluster) turnOf(order model.HostRun, w model.HostWork) fsm.TurnStep {
 	c.t.Helper()
 	c.ok(c.tryStart(c.t.Context(), order, nil, "eve"))
 	c.claim()
-	id := c.picture().Upgrade.ID
+	id := c.picture().Default().ID
 	w.After.ID = "boot"
 	c.must(fsm.OpTurnStep, fsm.TurnStep{ID: id, Member: "1", Attempt: 1, From: model.StepClaimed, To: model.StepLeaving})
 	c.must(fsm.OpHostWork, fsm.HostWork{ID: id, Run: 1, Member: "1", Attempt: 1, Work: w})
@@ -115,7 +115,7 @@ func TestRunUndo_ReplacesRun(t *testing.T) {
 
 		c.must(fsm.OpTurnStep, end)
 		c.ok(undo(end.ID))
-		runs := c.picture().Runs()
+		runs := c.picture().Runs
 		if len(runs) != 1 || len(runs[0].Members) != 1 || runs[0].Archive.Hosts.Reboot != model.RebootNever {
 			t.Errorf("%d runs, of which the first is %+v", len(runs), runs[0])
 		}
@@ -179,9 +179,9 @@ func TestCalls_LostFirstHost(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.failTurn(model.HostWork{Packages: updatesOf("a"), Stage: model.HostRebooting})
 		p := c.picture()
-		p.Upgrade.Member("1").Boot = p.Members["1"].Boot
+		p.Default().Member("1").Boot = p.Members["1"].Boot
 		for first, want := range map[string]string{"1": "theseus host list --on n1", "2": ""} {
-			p.Upgrade.Options.First = []string{first}
+			p.Default().Options.First = []string{first}
 			var got string
 			for _, call := range (facts{Picture: p, now: time.Now().Add(time.Hour)}).patching().Calls {
 				got += call.Command

@@ -47,7 +47,7 @@ func (s *Service) bindToPlan(ctx context.Context, d control.Draft) error {
 	if !bound || shown.Kind != confirm.Plan {
 		return nil
 	}
-	plan := s.Agents.PlanHosts(ctx, d.Picture)
+	plan := s.Agents.PlanHosts(ctx, d.Picture, d.Upgrade)
 	if err := preflight.Refuse(plan.Findings); err != nil {
 		return err
 	}

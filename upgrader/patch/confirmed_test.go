@@ -19,7 +19,7 @@ type offering struct {
 	updates []model.PackageChange
 }
 
-func (o *offering) PlanHosts(context.Context, ledger.Picture) model.HostPlan {
+func (o *offering) PlanHosts(context.Context, ledger.Picture, *model.Upgrade) model.HostPlan {
 	return model.HostPlan{Hosts: []model.PlannedHost{{Name: "n1", HostWork: model.HostWork{Packages: o.updates}}}}
 }
 
@@ -41,7 +41,7 @@ func TestStart_ConfirmedPlan(t *testing.T) {
 		c.refused(c.tryStart(early, order, nil, "ann"), model.Conflict, "the plan has changed")
 
 		c.ok(c.tryStart(seePlan(), order, nil, "ann"))
-		if got := c.picture().Upgrade.Archive.Confirmed.Versions; !slices.Equal(got, []string{"curl=8", "jq=2"}) {
+		if got := c.picture().Default().Archive.Confirmed.Versions; !slices.Equal(got, []string{"curl=8", "jq=2"}) {
 			t.Errorf("the run may install %q", got)
 		}
 	})

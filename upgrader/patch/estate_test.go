@@ -62,7 +62,7 @@ func TestStart_BadSelection(t *testing.T) {
 				t.Errorf("%s: got %v, want %q", options, err, want)
 			}
 		}
-		if runs := c.picture().Runs(); len(runs) > 0 {
+		if runs := c.picture().Runs; len(runs) > 0 {
 			t.Errorf("%d runs have started", len(runs))
 		}
 	})
@@ -128,7 +128,7 @@ func TestStart_TwoAtOnce(t *testing.T) {
 	labelled(t, func(c *cluster) {
 		c.meanwhile = func() { c.ok(c.tryStart(t.Context(), hostsPatch, []byte(`{"on":"n1"}`), "eve")) }
 		c.ok(c.tryStart(t.Context(), hostsPatch, []byte(`{"on":"n2"}`), "eve"))
-		if runs := c.picture().Runs(); len(runs) != 2 {
+		if runs := c.picture().Runs; len(runs) != 2 {
 			t.Errorf("%d runs have started", len(runs))
 		}
 	})

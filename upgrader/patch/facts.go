@@ -112,7 +112,7 @@ func (f facts) isDoubtful(m model.Member) bool {
 		return stopsBake || row != nil && row.Step == model.StepFailed
 	}
 	installed := func(w model.Withheld) bool { return f.runsOn(m.Name, w) }
-	return hasIllService(m) || slices.ContainsFunc(f.Runs(), holdsUp) || slices.ContainsFunc(f.suspects, installed)
+	return hasIllService(m) || slices.ContainsFunc(f.Runs, holdsUp) || slices.ContainsFunc(f.suspects, installed)
 }
 
 func (f facts) schedulesOf(id string) []scheduleFacts {
@@ -121,7 +121,7 @@ func (f facts) schedulesOf(id string) []scheduleFacts {
 
 // plannedUpdates counts the updates that a patch in a turn has yet to give a host. The host reports them only after the turns.
 func plannedUpdates(p ledger.Picture, id string) (n int) {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		row := up.Member(id)
 		if patch.Updates(up) && up.Turn != nil && row != nil && row.Host != nil && !rollout.Finished(*row) {
 			n = max(n, len(row.Host.Packages))

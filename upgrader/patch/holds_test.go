@@ -115,7 +115,7 @@ func TestBlackout_RunNamesHostsSetAside(t *testing.T) {
 		_, err := c.startDue(t.Context(), model.PatchScheduleStatus{PatchSchedule: s}, now)
 		c.ok(err)
 		c.ok(c.followSchedule(t.Context(), s))
-		if up := c.picture().Upgrade; up.Member("2") != nil || fmt.Sprint(up.Archive.Hosts.Scheduled.LeftOut) != "[2]" {
+		if up := c.picture().Default(); up.Member("2") != nil || fmt.Sprint(up.Archive.Hosts.Scheduled.LeftOut) != "[2]" {
 			t.Errorf("got %+v", up)
 		}
 	})
@@ -152,13 +152,13 @@ func TestAlerts_AcceptOnlyPresentSeries(t *testing.T) {
 		c.wantFinding(anyPatch, "", "alerts")
 		c.ok(c.tryStart(t.Context(), anyPatch, []byte(`{"ignore": ["alerts"]}`), "eve"))
 		c.move(model.PhaseRolling)
-		if got := fmt.Sprint(c.picture().Upgrade.Options.Alerts); !strings.Contains(got, "shop: old") {
+		if got := fmt.Sprint(c.picture().Default().Options.Alerts); !strings.Contains(got, "shop: old") {
 			t.Errorf("the receipt could not name the accepted series: %s", got)
 		}
 		for _, firing = range [][]string{{"old"}, {"new", "old"}, {"old"}} {
 			c.ok(c.recordAlerts(t.Context(), c.picture(), "boot"))
-			if p := c.picture(); p.Held(p.Upgrade, time.Now()) != (len(firing) == 2) {
-				t.Errorf("with %q: got %+v", firing, p.HoldsOf(p.Upgrade, time.Now()))
+			if p := c.picture(); p.Held(p.Default(), time.Now()) != (len(firing) == 2) {
+				t.Errorf("with %q: got %+v", firing, p.HoldsOf(p.Default(), time.Now()))
 			}
 		}
 	})

@@ -40,8 +40,8 @@ type Agents interface {
 	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
 	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]turn.PackageAnswer
 	Tests(ctx context.Context, members map[string]model.Member) map[string]turn.Tests
-	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
-	PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange
+	PlanHosts(ctx context.Context, p ledger.Picture, up *model.Upgrade) model.HostPlan
+	PresentSuspects(ctx context.Context, p ledger.Picture, up *model.Upgrade) []model.PackageChange
 }
 
 // Service is safe for concurrent use.

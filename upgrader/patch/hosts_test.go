@@ -53,13 +53,13 @@ func (c *cluster) Propose(_ context.Context, command fsm.Command) (fsm.Answer, e
 	return fsm.Answer{}, c.records.Apply(command)
 }
 
-func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
+func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, up *model.Upgrade, r control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
 	if other := c.meanwhile; other != nil {
 		c.meanwhile = nil
 		other()
 	}
-	options, found := control.CheckAgainstRecords(p, []string{"1", "2", "3"}, r)
-	return options, append(append(found, control.IneffectiveOptions(p, options)...), c.found...), nil
+	options, found := control.CheckAgainstRecords(p, up, []string{"1", "2", "3"}, r)
+	return options, append(append(found, control.IneffectiveOptions(p, up, options)...), c.found...), nil
 }
 
 // Statuses returns the hosts' states, except that n3 does not answer.
@@ -82,11 +82,13 @@ func (c *cluster) Mentions(context.Context, string, string, []string) ([]system.
 	return nil, nil
 }
 
-func (c *cluster) PlanHosts(context.Context, ledger.Picture) model.HostPlan {
+func (c *cluster) PlanHosts(context.Context, ledger.Picture, *model.Upgrade) model.HostPlan {
 	return model.HostPlan{Hosts: []model.PlannedHost{{Name: "n1"}}}
 }
 
-func (c *cluster) PresentSuspects(context.Context, ledger.Picture) []model.PackageChange { return nil }
+func (c *cluster) PresentSuspects(context.Context, ledger.Picture, *model.Upgrade) []model.PackageChange {
+	return nil
+}
 
 func (c *cluster) must(op fsm.Op, body any) {
 	c.t.Helper()
@@ -117,7 +119,7 @@ func (c *cluster) picture() ledger.Picture {
 // move takes the run on record to another phase.
 func (c *cluster) move(to model.Phase) {
 	c.t.Helper()
-	up := c.picture().Upgrade
+	up := c.picture().Default()
 	c.must(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: up.Phase, To: to})
 }
 
@@ -125,7 +127,7 @@ func (c *cluster) move(to model.Phase) {
 func (c *cluster) claim() {
 	c.t.Helper()
 	c.move(model.PhaseRolling)
-	id := c.picture().Upgrade.ID
+	id := c.picture().Default().ID
 	c.must(fsm.OpTurnGrant, fsm.TurnRef{ID: id, Member: "1", Attempt: 1})
 	c.must(fsm.OpTurnClaim, fsm.TurnClaim{ID: id, Member: "1", Attempt: 1})
 }
@@ -140,7 +142,7 @@ func TestRestartOthers_IsRecorded(t *testing.T) {
 	order.RestartOthers = true
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.ok(c.tryStart(t.Context(), order, nil, "eve"))
-		if !c.picture().Upgrade.Archive.Hosts.RestartOthers {
+		if !c.picture().Default().Archive.Hosts.RestartOthers {
 			t.Error("the option is not on record")
 		}
 	})
@@ -166,7 +168,7 @@ func TestStart_BadInput(t *testing.T) {
 		for _, name := range []string{"n9", ""} {
 			c.refused(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n1", name}}, nil, "eve"), model.NotFound, "there is no host")
 		}
-		if up := c.picture().Upgrade; up != nil {
+		if up := c.picture().Default(); up != nil {
 			t.Errorf("a run has started: %+v", up)
 		}
 	})
@@ -175,7 +177,7 @@ func TestStart_BadInput(t *testing.T) {
 func TestStart_NamedHosts(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.ok(c.tryStart(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n2", "2"}}, nil, "eve"))
-		up := c.picture().Upgrade
+		up := c.picture().Default()
 		if len(up.Members) != 1 || up.Members[0].ID != "2" || !strings.Contains(up.Transcript[0], ", only n2") {
 			t.Errorf("got %+v", up)
 		}
@@ -185,7 +187,7 @@ func TestStart_NamedHosts(t *testing.T) {
 
 func TestPlan_RecordsNothing(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		if plan, err := c.Plan(t.Context(), hostsPatch, nil); err != nil || !plan.OK || len(plan.Hosts) != 1 || c.picture().Upgrade != nil {
+		if plan, err := c.Plan(t.Context(), hostsPatch, nil); err != nil || !plan.OK || len(plan.Hosts) != 1 || c.picture().Default() != nil {
 			t.Errorf("got %+v, %v", plan, err)
 		}
 		c.found = []model.Finding{{Name: "enabled", Severity: model.Hard}}
@@ -237,7 +239,7 @@ func TestEnter_OtherOwnerOrReason(t *testing.T) {
 		}
 		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
 		wantWait()
-		c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: c.picture().Maintenance.ID, Member: "1", From: model.MaintenanceEntering, To: model.MaintenanceEntered})
+		c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: c.picture().OldestMaintenance().ID, Member: "1", From: model.MaintenanceEntering, To: model.MaintenanceEntered})
 		wantWait()
 		c.ok(c.Exit(ctx, "n1"))
 		wantWait()
@@ -249,16 +251,16 @@ func TestWithdraw_OnlyOwnRequest(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		ctx := t.Context()
 		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
-		eves := c.picture().Maintenance.ID
+		eves := c.picture().OldestMaintenance().ID
 		c.refused(c.Withdraw(ctx, "n1", ""), model.Malformed, "ID")
 		c.ok(c.Withdraw(ctx, "n1", eves))
 
 		c.ok(c.Enter(ctx, "n1", newDisk, "bob"))
-		bobs := c.picture().Maintenance.ID
+		bobs := c.picture().OldestMaintenance().ID
 		c.refused(c.Withdraw(ctx, "n1", eves), model.Conflict, "not entering")
 		c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: bobs, Member: "1", From: model.MaintenanceEntering, To: model.MaintenanceEntered})
 		c.refused(c.Withdraw(ctx, "n1", bobs), model.Conflict, "not entering")
-		if m := c.picture().Maintenance; m.Step != model.MaintenanceEntered {
+		if m := c.picture().OldestMaintenance(); m.Step != model.MaintenanceEntered {
 			t.Errorf("got %+v", m)
 		}
 	})
@@ -313,7 +315,7 @@ func TestList_StatesWhileApprovalWaits(t *testing.T) {
 func TestList_StatesAfterBakeTime(t *testing.T) {
 	s := newScene(t)
 	s.stands(model.BakeApproval, "")
-	up := s.Runs()[0]
+	up := s.Runs[0]
 	up.Options.More = map[string]string{model.OptionBake: "1h"}
 	for passed, want := range map[time.Duration][2]string{time.Minute: {"bakes", "bakes"}, time.Hour: {"done", "has hosts left"}} {
 		up.Bake = &model.Bake{Passed: passed}
@@ -340,7 +342,7 @@ func TestStart_OfflinePatchNeedsStagedDebs(t *testing.T) {
 			t.Error("a request for another package has started this one")
 		}
 		c.ok(c.tryStart(target.With(ctx, "sha256:"+debs.Digest), offline, nil, "eve"))
-		if up := c.picture().Upgrade; up.Phase != model.PhaseChecking || up.Archive.Digest != debs.Digest || up.Archive.Size != 7 || up.Archive.Hosts.Reboot != model.RebootNever {
+		if up := c.picture().Default(); up.Phase != model.PhaseChecking || up.Archive.Digest != debs.Digest || up.Archive.Size != 7 || up.Archive.Hosts.Reboot != model.RebootNever {
 			t.Errorf("got %+v", up)
 		}
 	})
@@ -350,7 +352,7 @@ func TestMaintenance_ServingAgain(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.ok(c.Enter(t.Context(), "n1", newDisk, "eve"))
 		for _, serving := range []bool{true, false} {
-			old := c.picture().Maintenance
+			old := c.picture().OldestMaintenance()
 			c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: old.ID, Member: "1", From: old.Step, To: model.MaintenanceEntered, Serving: serving})
 			c.refused(c.Withdraw(t.Context(), "n1", old.ID), model.Conflict, "")
 			m, err := c.Maintenance("n1")

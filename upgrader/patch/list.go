@@ -136,8 +136,8 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return strings.TrimSuffix("waits: "+cmp.Or(row.Waits, row.Reason), ": ")
 	case up.Turn != nil:
 		return "waits: " + p.Members[up.Turn.Member].Name + " has the turn"
-	case p.Maintenance != nil:
-		return "waits: " + p.Members[p.Maintenance.Member].Name + " is in maintenance"
+	case len(p.Maintenances) > 0:
+		return "waits: " + p.Members[p.OldestMaintenance().Member].Name + " is in maintenance"
 	}
 	return "waits"
 }
@@ -157,7 +157,7 @@ func patchedSince(up *model.Upgrade, last *model.UndoStatus) bool {
 // runOf returns the unfinished patch or reboot that matters most to a host, or nil: that of its turn, else one in which
 // it has failed, else the newest.
 func runOf(p ledger.Picture, id string) (found *model.Upgrade) {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		switch {
 		case !kind.Of(up).TakesHost || up.Phase == model.PhaseFinished || up.Member(id) == nil:
 		case up.TurnOf(id) != nil:

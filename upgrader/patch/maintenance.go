@@ -63,23 +63,23 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	}
 	wanted := model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason,
 		Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum, Beside: q.Beside}
-	whole := p
-	if own := p.MaintenanceOf(m.ID); own != nil || q.Beside {
-		p.Maintenance = own
+	old := p.MaintenanceOf(m.ID)
+	if old == nil && !q.Beside {
+		old = p.OldestMaintenance()
 	}
-	switch old := p.Maintenance; {
+	switch {
 	case old == nil, wanted.Repeats(*old) && old.Step == model.MaintenanceExiting:
 	case !wanted.Repeats(*old):
-		return report.RefuseInMaintenance(p)
+		return model.Problemf(model.Conflict, "%s", report.MaintenanceText(p, old))
 	case q.Stop && !old.Stop:
-		return model.Problemf(model.Refused, "%s; that maintenance does not stop the services: end it first, or leave out --stop", report.MaintenanceText(p))
+		return model.Problemf(model.Refused, "%s; that maintenance does not stop the services: end it first, or leave out --stop", report.MaintenanceText(p, old))
 	case old.Step == model.MaintenanceEntering && (!slices.Equal(exclude, old.Exclude) || q.IgnoreQuorum != old.IgnoreQuorum || q.Beside != old.Beside):
-		return model.Problemf(model.Refused, "%s; that maintenance was requested with other values of --exclude, --ignore or --beside: end it first", report.MaintenanceText(p))
+		return model.Problemf(model.Refused, "%s; that maintenance was requested with other values of --exclude, --ignore or --beside: end it first", report.MaintenanceText(p, old))
 	default:
 		return nil
 	}
 	c := fsm.MaintenanceEnter{Maintenance: wanted, Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason)}
-	if err := s.admit(&c, whole); err != nil {
+	if err := s.admit(&c, p); err != nil {
 		return err
 	}
 	err = s.Propose(ctx, fsm.OpMaintenanceEnter, c)

@@ -115,7 +115,7 @@ func (all sources) complete(v *fsm.View, p ledger.Picture, statuses map[string]t
 	if err != nil {
 		return err
 	}
-	runs = append(runs, p.Runs()...)
+	runs = append(runs, p.Runs...)
 	for name, s := range all {
 		if s.Host, err = v.RecordedHost(name); err != nil {
 			return err

@@ -22,7 +22,7 @@ func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedu
 	if err != nil {
 		return err
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if !worksFor(up, schedule.Name) {
 			continue
 		}

@@ -24,7 +24,7 @@ func TestSetSchedule_OpenRunFollows(t *testing.T) {
 			changed.Options = new(*staged.Options)
 			change(&changed)
 			c.ok(c.SetSchedule(t.Context(), changed, "eve"))
-			up := c.picture().Upgrade
+			up := c.picture().Default()
 			got := fmt.Sprintf("%s %s %s, %d hosts, stop=%t",
 				up.Options.Window, up.Options.More[model.OptionBake], up.Archive.Hosts.Reboot, len(up.Members), up.Stop)
 			if got != want {
@@ -45,7 +45,7 @@ func TestSetSchedule_Unchanged(t *testing.T) {
 		if status, err := c.NamedSchedule(""); err != nil || status.By != "eve" {
 			t.Errorf("got %+v, %v", status, err)
 		}
-		up := c.picture().Upgrade
+		up := c.picture().Default()
 		if got, err := amendment(c.picture(), up, staged); err != nil || got.Changes(up) {
 			t.Errorf("the run is changed: %+v, %v", got, err)
 		}

@@ -94,7 +94,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 		attempt.Refusal = kind.Of(up).Name(up.Archive) + " has left a host unhealthy: see `" + kind.Command(up, "why") + "`"
 		return false, s.recordRefusal(ctx, o, attempt, up) // no host is asked, so the next look needs no pause
 	case up.Paused != nil || up.Stop:
-		err = control.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
+		err = control.RefuseOpen(up)
 	case bakesBeyond(up, w.Until(now).Sub(now)):
 		if started, err := s.startNext(ctx, o); !isRefusal(err) {
 			return !started, err // the search for hosts that are behind reads all their records

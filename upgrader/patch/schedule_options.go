@@ -41,9 +41,9 @@ func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 	if err != nil {
 		return err
 	}
-	p.Upgrade = &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &order}}
-	p.Upgrade.Members = rollout.HostRows(p.Upgrade, p.Members, nil, ledger.Stamp())
-	options, found := control.CheckAgainstRecords(p, nil, o)
+	up := &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &order}}
+	up.Members = rollout.HostRows(up, p.Members, nil, ledger.Stamp())
+	options, found := control.CheckAgainstRecords(p, up, nil, o)
 	if len(options.Exclude) == len(p.Members) {
 		return model.Problemf(model.Refused, "run option exclude: no host is left to patch: exclude fewer, or use `theseus host schedule off`")
 	}
@@ -51,8 +51,7 @@ func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 }
 
 // skippedFirst returns advice if a patch without first hosts takes a host that a schedule patches only after its first ones.
-func skippedFirst(p ledger.Picture, schedules []model.PatchScheduleStatus) (found []model.Finding) {
-	up := p.Upgrade
+func skippedFirst(p ledger.Picture, up *model.Upgrade, schedules []model.PatchScheduleStatus) (found []model.Finding) {
 	if order := up.Archive.Hosts; !order.Patch || order.Undo || len(up.Options.First) > 0 {
 		return nil
 	}

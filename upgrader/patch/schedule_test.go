@@ -31,7 +31,7 @@ func (c *cluster) poll(day, hour int) string {
 		err = errors.Join(err, startErr)
 	}
 	c.ok(err)
-	if up := c.picture().Upgrade; up != nil {
+	if up := c.picture().Default(); up != nil {
 		return up.ID
 	}
 	return ""
@@ -39,7 +39,7 @@ func (c *cluster) poll(day, hour int) string {
 
 func (c *cluster) finish() {
 	c.t.Helper()
-	up := c.picture().Upgrade
+	up := c.picture().Default()
 	c.move(model.PhaseFinished)
 	c.must(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: up.ID, Without: []string{"1", "2", "3"}})
 }
@@ -72,7 +72,7 @@ func TestSchedule_OnePatchPerWindowOpening(t *testing.T) {
 			t.Fatal("a patch has started before the window")
 		}
 		first := c.poll(1, 2)
-		if up := c.picture().Upgrade; up == nil || !up.Archive.Hosts.Security || up.Options.Window == "" || up.By != "the schedule of eve" {
+		if up := c.picture().Default(); up == nil || !up.Archive.Hosts.Security || up.Options.Window == "" || up.By != "the schedule of eve" {
 			t.Fatalf("in the window: %+v", up)
 		}
 		c.finish()
@@ -147,7 +147,7 @@ func TestSchedule_Options(t *testing.T) {
 		c.ok(set(c, model.PatchOptions{Deadline: "2h", Probation: "0s", HealthWait: "9s", Await: "1m", HoldAfter: 1,
 			Exclude: []string{"n3"}, Ignore: []string{"quorum"}}))
 		c.poll(1, 2)
-		up := c.picture().Upgrade
+		up := c.picture().Default()
 		want := model.Options{Deadline: 2 * time.Hour, Await: time.Minute, HoldAfter: 1, Window: "02:00-05:00 UTC",
 			Exclude: []string{"3"}, Ignore: []string{"quorum"}, More: map[string]string{model.OptionHealthWait: "9s"}}
 		order := model.HostRun{Patch: true, RestartOthers: true, Reboot: model.RebootNever, Scheduled: &model.ScheduledPatch{Purpose: model.PatchRegular}}
@@ -163,7 +163,7 @@ func TestSchedule_Options(t *testing.T) {
 // failAt fails the run on record at an hour of the first day.
 func (c *cluster) failAt(hour int) {
 	c.t.Helper()
-	up := c.picture().Upgrade
+	up := c.picture().Default()
 	fail := fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: up.Phase, To: model.PhaseFailed})
 	fail.At = stamp(time.Date(2030, 1, 1, hour, 0, 0, 0, time.UTC))
 	c.ok(c.records.Apply(fail))
@@ -202,7 +202,7 @@ func TestSchedule_NoRetry(t *testing.T) {
 		},
 		"after unstage": func(c *cluster) {
 			c.failAt(2)
-			c.must(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: c.picture().Upgrade.ID})
+			c.must(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: c.picture().Default().ID})
 		},
 		"of an operator's reboot": func(c *cluster) {
 			c.failAt(2)

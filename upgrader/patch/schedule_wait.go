@@ -27,7 +27,7 @@ import (
 // or with its hosts and updates.
 func (s scheduleFacts) earlierPatch(p ledger.Picture) (running *model.Upgrade) {
 	left := func(row model.Progress) bool { return s.selects(row.ID) && !row.Verified }
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		ill := func(row model.Progress) bool { return left(row) && (needsRepair(p, up, row) || relapsed(p, up, row)) }
 		switch {
 		case !patch.IsPatch(up):
@@ -77,7 +77,7 @@ func hasIllService(m model.Member) bool {
 
 // undoneSince reports whether an undo has finished after an attempt, and so may have removed the cause of its refusal.
 func undoneSince(p ledger.Picture, attempt model.PatchAttempt) bool {
-	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+	return slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool {
 		return patch.IsPatch(up) && up.Archive.Hosts.Undo && up.Phase == model.PhaseFinished && up.Ended > attempt.At
 	})
 }
@@ -93,7 +93,7 @@ func (o opening) maySkipSilent(d control.Draft) (may bool) {
 		if !known || f.Name != preflight.Unreachable {
 			continue
 		}
-		for _, up := range o.Runs() {
+		for _, up := range o.Runs {
 			if row := up.Member(m.ID); patch.IsPatch(up) && row != nil && row.Step == model.StepDone && !row.Verified {
 				return false
 			}
@@ -104,7 +104,7 @@ func (o opening) maySkipSilent(d control.Draft) (may bool) {
 }
 
 func hostRuns(p ledger.Picture) []*model.Upgrade {
-	return those(p.Runs(), func(up *model.Upgrade) bool { return patch.IsPatch(up) && !up.Completed })
+	return those(p.Runs, func(up *model.Upgrade) bool { return patch.IsPatch(up) && !up.Completed })
 }
 
 // missed returns the model.PatchAttempt.Missed of an attempt in this opening.

@@ -65,10 +65,10 @@ func TestSchedule_CallsIfChecksKeepFailing(t *testing.T) {
 // withoutN3 has the finding of the real checks for a host that is down.
 type withoutN3 struct{ *cluster }
 
-func (c withoutN3) Obstacles(ctx context.Context, p ledger.Picture, r control.StartRequest,
+func (c withoutN3) Obstacles(ctx context.Context, p ledger.Picture, up *model.Upgrade, r control.StartRequest,
 	e control.Extent) (model.Options, []model.Finding, error) {
-	options, found, err := c.cluster.Obstacles(ctx, p, r, e)
-	if !options.Beside() || p.Upgrade.Member("3") != nil {
+	options, found, err := c.cluster.Obstacles(ctx, p, up, r, e)
+	if !options.Beside() || up.Member("3") != nil {
 		found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: "n3"})
 	}
 	return options, found, err
@@ -82,7 +82,7 @@ func TestSchedule_PlainWithHostDown(t *testing.T) {
 			if started := c.poll(1, 2) != ""; started != goesOn {
 				t.Fatalf("with %+v, a patch has started: %v", options, started)
 			}
-			if up := c.picture().Upgrade; goesOn && (len(up.Members) != 2 || len(up.Options.Exclude) > 0) {
+			if up := c.picture().Default(); goesOn && (len(up.Members) != 2 || len(up.Options.Exclude) > 0) {
 				t.Errorf("n3 must be left out, and still count in its groups: %+v", up)
 			}
 		})

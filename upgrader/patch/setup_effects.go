@@ -135,7 +135,7 @@ func (a *applying) warnOfRuns(s scheduleFacts, planned *scheduleFacts) error {
 	if planned == nil && s.Options.RequireApproval {
 		warn("its approvals will count for no later run")
 	}
-	for _, up := range a.p.Runs() {
+	for _, up := range a.p.Runs {
 		if !worksFor(up, s.Name) {
 			continue
 		}

@@ -31,7 +31,8 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o control.Star
 	}
 	var archive model.Archive
 	if order.Offline {
-		if archive, err = stagedDebs(ctx, a.Targeted(ctx).Upgrade, order); err != nil {
+		_, staged := a.Targeted(ctx)
+		if archive, err = stagedDebs(ctx, staged, order); err != nil {
 			return a, err
 		}
 	}
@@ -63,15 +64,15 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 		return plan, err
 	}
 	if preflight.Refuse(a.Findings) == nil {
-		plan = s.Agents.PlanHosts(ctx, a.Picture)
+		plan = s.Agents.PlanHosts(ctx, a.Picture, a.Upgrade)
 		a.Findings = slices.DeleteFunc(a.Findings, func(f model.Finding) bool { return f.Name == preflight.HeldUp }) // the plan has them anew
 	}
 	schedules, err := s.readSchedules()
 	if err != nil {
 		return plan, err
 	}
-	a.Findings = append(a.Findings, skippedFirst(a.Picture, schedules)...)
-	elsewhere, err := s.installedElsewhere(a.Picture)
+	a.Findings = append(a.Findings, skippedFirst(a.Picture, a.Upgrade, schedules)...)
+	elsewhere, err := s.installedElsewhere(a.Picture, a.Upgrade)
 	if err != nil {
 		return plan, err
 	}
@@ -98,7 +99,7 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 		}
 		c := d.HostsStart()
 		if order.UndoOf != "" {
-			entries, err := s.undoEntries(d.Upgrade, s.Agents.PresentSuspects(ctx, d.Picture))
+			entries, err := s.undoEntries(d.Upgrade, s.Agents.PresentSuspects(ctx, d.Picture, d.Upgrade))
 			if err != nil {
 				return err
 			}

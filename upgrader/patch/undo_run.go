@@ -158,8 +158,8 @@ func blamedInBake(up *model.Upgrade) (all []model.PackageChange) {
 }
 
 // installedElsewhere returns advice for the undo of a run, if later patches such as a catch-up have brought its versions to other hosts.
-func (s *Service) installedElsewhere(p ledger.Picture) (found []model.Finding, err error) {
-	order := p.Upgrade.Archive.Hosts
+func (s *Service) installedElsewhere(p ledger.Picture, up *model.Upgrade) (found []model.Finding, err error) {
+	order := up.Archive.Hosts
 	if order.UndoOf == "" {
 		return nil, nil
 	}

@@ -23,7 +23,7 @@ func TestRunUndo_OutlastsHistory(t *testing.T) {
 				}
 			}
 			c.ok(c.tryStart(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: target.Short(end.ID)}, nil, "eve"))
-			if order := c.picture().Upgrade.Archive.Hosts; order.UndoOf != end.ID || fmt.Sprint(order.Only) != "[1]" {
+			if order := c.picture().Default().Archive.Hosts; order.UndoOf != end.ID || fmt.Sprint(order.Only) != "[1]" {
 				t.Errorf("from level %d: %+v", level, order)
 			}
 			c.wantEntries("[a=2]")

@@ -87,7 +87,7 @@ func (l *updateList) addHost(m model.Member) error {
 		}
 	}
 	planned := map[*model.Upgrade][]patch.Update{}
-	for _, up := range l.Runs() {
+	for _, up := range l.Runs {
 		planned[up] = turn.PlannedUpdates(up, m.ID)
 	}
 	for _, o := range h.Offers {

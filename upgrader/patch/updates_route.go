@@ -26,7 +26,7 @@ type route struct {
 // routesOf returns the open runs, and then the schedules.
 func routesOf(f turn.ProofFacts) (all []route, err error) {
 	open := map[string]*model.Upgrade{} // by schedule
-	for _, up := range f.Runs() {
+	for _, up := range f.Runs {
 		if !patch.Updates(up) || up.Status() != "working" || up.Stop {
 			continue
 		}

@@ -131,7 +131,7 @@ func TestSchedule_CatchUpTakesHostWithoutRecord(t *testing.T) {
 			c.ok(c.records.Apply(command))
 		}
 		c.poll(1, 3)
-		if order := c.picture().Upgrade.Archive.Hosts; order.Scheduled.Purpose != model.PatchCatchUp || fmt.Sprint(order.Only) != "[3]" {
+		if order := c.picture().Default().Archive.Hosts; order.Scheduled.Purpose != model.PatchCatchUp || fmt.Sprint(order.Only) != "[3]" {
 			t.Errorf("the schedule has started the %s, for %v", order.Title(), order.Only)
 		}
 	})

@@ -13,7 +13,7 @@ import (
 
 func alertWaits(f facts) (all []wait) {
 	inRun := map[string]bool{} // by source
-	for _, up := range f.Runs() {
+	for _, up := range f.Runs {
 		due := f.DueHolds(up, f.now)
 		for _, h := range f.HoldsOf(up, f.now) {
 			stopsBake := spec.Baking(up) && len(h.First) > 0

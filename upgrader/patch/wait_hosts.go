@@ -51,7 +51,7 @@ func (f facts) illHost(id, since string) (w wait) {
 			w = f.newWait("relapsed", "ill/"+patch.Run, patch.Run, since, "", id)
 		}
 	}
-	for _, up := range f.Runs() {
+	for _, up := range f.Runs {
 		switch row := up.Member(id); {
 		case row == nil:
 		case up.Status() == "working" && slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) && !rollout.Finished(*row),
@@ -125,7 +125,7 @@ var securityCauses = map[string]model.WaitCause{"": "security", system.LeftOutWi
 // securityWaits finds a host's pending security updates. Those that wait for one reason share the key of the oldest.
 func (f facts) securityWaits(h coveredHost, s scheduleFacts) (all []wait) {
 	keys := map[string]string{"": "schedule/" + s.Name} // by reason
-	paused := those(f.Runs(), func(up *model.Upgrade) bool {
+	paused := those(f.Runs, func(up *model.Upgrade) bool {
 		return patch.Updates(up) && up.Status() == "working" && up.Paused != nil && up.Member(h.id) != nil
 	})
 	for _, u := range h.Security {

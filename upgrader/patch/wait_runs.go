@@ -97,7 +97,7 @@ func heldRuns(f facts) (all []wait) {
 		if up.Phase == model.PhaseStaged {
 			all = append(all, f.newWait("staged", "staged/"+up.ID, up.ID, up.Since, ""))
 		}
-		for _, m := range f.Maintenances() {
+		for _, m := range f.Maintenances {
 			all = append(all, f.heldByMaintenance(up, m))
 		}
 		for _, row := range up.Members {
@@ -175,7 +175,7 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 		w.Why = "the bake of " + lease.Title(up) + " waits for " + seen.Why
 	case f.MaintenanceOf(seen.Member) != nil:
 		w.Cause = "maintenance"
-	case patch.HasHost(f.Runs(), seen.Member) != nil: // that run has the wait, and an undo of this one would not help
+	case patch.HasHost(f.Runs, seen.Member) != nil: // that run has the wait, and an undo of this one would not help
 		return wait{}
 	case seen.Cause == model.BakeSilent:
 		w.Cause = "bake-silent"
@@ -183,7 +183,7 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 		w.Cause = "bake-stopped"
 		w.names = []string{seen.Unit}
 	case seen.Cause == model.BakeDisturbed: // the time of other runs' turns does not count
-		for _, other := range f.Runs() {
+		for _, other := range f.Runs {
 			w.Since = max(w.Since, cmp.Or(other.Member(seen.Member), &model.Progress{}).Since)
 		}
 	}
@@ -208,7 +208,7 @@ func (f facts) nextOfRun(up *model.Upgrade) wait {
 	due = runFree(f.Picture, up, due)
 	clockStands := up.Bake != nil && up.Bake.Wait != nil
 	if up.Paused != nil || up.Turn != nil || clockStands || !due.After(f.now) {
-		w.Cause, w.Why = "working", report.Waiting(f.For(up)).What
+		w.Cause, w.Why = "working", report.Waiting(f.Picture, up).What
 		return w
 	}
 	w.Until = stamp(due)

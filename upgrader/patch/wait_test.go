@@ -1,7 +1,6 @@
 package patch
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -44,10 +43,13 @@ func newScene(t *testing.T) *scene {
 
 // run returns the open patch, and starts it if need be.
 func (s *scene) run() *model.Upgrade {
-	s.Upgrade = cmp.Or(s.Upgrade, &model.Upgrade{ID: "r", Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &anyPatch},
+	if len(s.Runs) > 0 {
+		return s.Default()
+	}
+	s.Runs = []*model.Upgrade{{ID: "r", Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &anyPatch},
 		Options: model.Options{Deadline: time.Hour},
-		Members: []model.Progress{{ID: "1", Step: model.StepDone}, {ID: "2", Step: model.StepWaiting}}})
-	return s.Upgrade
+		Members: []model.Progress{{ID: "1", Step: model.StepDone}, {ID: "2", Step: model.StepWaiting}}}}
+	return s.Default()
 }
 
 func (s *scene) inTurn() *model.Progress {
@@ -112,7 +114,7 @@ func (s *scene) gaveUpOnMaintenance() {
 	up.Phase = model.PhaseFailed
 	up.Ended = model.Stamp(monday.Add(time.Hour))
 	up.Member("2").Waits = "n1 is in maintenance"
-	s.Maintenance = &model.Maintenance{Member: "1", Step: model.MaintenanceEntered, Since: s.since}
+	s.Maintenances = []model.Maintenance{{Member: "1", Step: model.MaintenanceEntered, Since: s.since}}
 }
 
 func (s *scene) pause() { s.run().Paused = &model.Pause{By: "eve"} }
@@ -156,7 +158,7 @@ var waitCases = map[model.WaitCause]struct {
 	"bake-fault":   {"bake/r", "run undo r", func(s *scene) { s.stands(model.BakeStopped, "needs quotes") }},
 	"maintenance": {"maintenance/1", "maintenance exit n1", func(s *scene) {
 		s.run()
-		s.Maintenance = &model.Maintenance{Member: "1", Step: model.MaintenanceEntered, Since: s.since}
+		s.Maintenances = []model.Maintenance{{Member: "1", Step: model.MaintenanceEntered, Since: s.since}}
 	}},
 	"maintenance-missed": {"maintenance/1", "maintenance exit n1", (*scene).gaveUpOnMaintenance},
 
@@ -378,7 +380,7 @@ func TestWaits_BetweenWindows(t *testing.T) {
 
 func TestWaits_MaintenanceAfterFailedRun(t *testing.T) {
 	for name, change := range map[string]func(*scene){
-		"a later maintenance": func(s *scene) { s.Maintenance.Since = model.Stamp(s.now.Add(-time.Hour)) },
+		"a later maintenance": func(s *scene) { s.OldestMaintenance().Since = model.Stamp(s.now.Add(-time.Hour)) },
 		"a run by hand":       func(s *scene) { s.run().Archive.Hosts.Scheduled = nil },
 		"a removed schedule":  func(s *scene) { s.schedules = nil },
 		"another failure":     func(s *scene) { s.run().Member("2").Waits = "" },
@@ -404,8 +406,8 @@ func TestWaits_RefusalBeforeUndo(t *testing.T) {
 	for later, want := range map[time.Duration]int{-time.Hour: 1, time.Hour: 0} {
 		s := newScene(t)
 		s.refused()
-		s.Upgrade = &model.Upgrade{Phase: model.PhaseFinished, Ended: model.Stamp(monday.Add(later)),
-			Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}}
+		s.Runs = []*model.Upgrade{{Phase: model.PhaseFinished, Ended: model.Stamp(monday.Add(later)),
+			Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}}}
 		if got := s.keys(); len(got) != want {
 			t.Errorf("with an undo %s later: %v", later, got)
 		}

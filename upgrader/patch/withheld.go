@@ -201,7 +201,7 @@ func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string
 
 // frozenVersions returns the versions of some sources' binaries in the open patches. The archive may have later ones.
 func frozenVersions(p ledger.Picture, meant []string) (versions []string) {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if !patch.Updates(up) || up.Status() != "working" {
 			continue
 		}

@@ -62,7 +62,7 @@ func TestAllow_LeavesOpenPatch(t *testing.T) {
 		c.wantWithheld("[db=2-1]")
 		c.ok(c.Allow(t.Context(), model.PackageVersion{Package: "db"}))
 		c.refused(c.Allow(t.Context(), model.PackageVersion{Package: "db"}), model.NotFound, "no entry for db")
-		if kept := c.picture().Upgrade.Withheld; fmt.Sprint(kept) != "[db=2-1 db=3]" || kept[0].Source != "dbs" {
+		if kept := c.picture().Default().Withheld; fmt.Sprint(kept) != "[db=2-1 db=3]" || kept[0].Source != "dbs" {
 			t.Errorf("the patch leaves out %#v", kept)
 		}
 	})

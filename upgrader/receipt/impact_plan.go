@@ -45,7 +45,7 @@ func (p plan) sameRun(q plan) bool { return p.upgrade == q.upgrade && p.run == q
 
 // planOf returns the plan for member self. open reports whether the run's window is open.
 func planOf(p ledger.Picture, self string, open bool) plan {
-	up := p.Record()
+	up := p.OwnOrRelease()
 	if up == nil || up.Member(self) == nil {
 		return plan{}
 	}

@@ -14,12 +14,12 @@ func TestPlan_LargeCluster(t *testing.T) {
 	for i := range largeSize {
 		id := fmt.Sprint("o", i)
 		p.Members[id] = model.Member{ID: id, Observer: true}
-		p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: model.StepWaiting})
+		p.Default().Members = append(p.Default().Members, model.Progress{ID: id, Step: model.StepWaiting})
 	}
 	if made := planOf(p, "n2", true); len(made.members) != 1 || made.members[0].ID != "n3" || made.first != made.report/(largeSize+3) {
 		t.Errorf("between turns: %+v", made)
 	}
-	p.Upgrade = sample.Turn(p.Upgrade, "o0", model.StepLeaving)
+	p.Runs = []*model.Upgrade{sample.Turn(p.Default(), "o0", model.StepLeaving)}
 	if made := planOf(p, "n2", true); len(made.members) != 2 || !slices.Equal(made.leaving, []string{"o0"}) {
 		t.Errorf("in an observer's turn: %+v", made)
 	}
@@ -31,15 +31,15 @@ func TestPlan_WaveIsProbedFromOutside(t *testing.T) {
 	var turns []model.Turn
 	for _, id := range wave {
 		p.Members[id] = model.Member{ID: id, Observer: true}
-		p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: model.StepLeaving})
+		p.Default().Members = append(p.Default().Members, model.Progress{ID: id, Step: model.StepLeaving})
 		turns = append(turns, model.Turn{Member: id, Wave: 1})
 	}
-	p.Upgrade.Turn, p.Upgrade.MoreTurns = &turns[0], turns[1:]
+	p.Default().Turn, p.Default().MoreTurns = &turns[0], turns[1:]
 	if made := planOf(p, "n3", true); !slices.Equal(made.leaving, wave) || made.turns != len(wave) {
 		t.Errorf("the member before the wave: %+v", made)
 	}
 	for _, id := range wave {
-		if probers := Probers(p.Upgrade, id); !slices.Equal(probers, []string{"n3"}) || planOf(p, id, true).leaving != nil {
+		if probers := Probers(p.Default(), id); !slices.Equal(probers, []string{"n3"}) || planOf(p, id, true).leaving != nil {
 			t.Errorf("%s is probed by %v, and probes %v", id, probers, planOf(p, id, true).leaving)
 		}
 	}

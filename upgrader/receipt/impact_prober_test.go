@@ -106,7 +106,7 @@ func (o *fakePeers) reported() []fsm.UpgradeProbed {
 }
 
 func picture(up *model.Upgrade) ledger.Picture {
-	return ledger.Picture{Upgrade: up, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
+	return ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
 }
 
 // withProber runs f with n1's Prober on a fake clock, while n2 is being upgraded.

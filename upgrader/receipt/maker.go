@@ -93,7 +93,7 @@ func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err err
 			return err
 		}
 		past = newest
-		for _, one := range slices.Concat(ended, []*model.Upgrade{p.Release}, p.Runs()) {
+		for _, one := range slices.Concat(ended, []*model.Upgrade{p.Release}, p.Runs) {
 			lacks, err := needsReceipt(v, one, slices.Contains(ended, one))
 			if err != nil {
 				return err

@@ -31,7 +31,7 @@ func (t *Timeline) Heed(p ledger.Picture, leading bool) {
 		return
 	}
 	last := cmp.Or(t.before, &ledger.Picture{})
-	for _, before := range last.For(last.Record()).Runs() {
+	for _, before := range last.RunsAndRelease() {
 		if up := p.ByID(before.ID); up != nil && up.SameRun(*before) {
 			t.compare(p, before, up, leading)
 		}

@@ -27,7 +27,7 @@ func snapshots() (all []ledger.Picture) {
 		if second == 6 {
 			up.Phase, up.Since, up.Ended = model.PhaseVerifying, at(6), at(6)
 		}
-		all = append(all, ledger.Picture{Upgrade: up, Members: sample.Members()})
+		all = append(all, ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Members()})
 	}
 	return all
 }
@@ -67,7 +67,7 @@ func TestTimeline_OneTraceAcrossExec(t *testing.T) {
 
 func TestTimeline_FailedTurn(t *testing.T) {
 	all := snapshots()[4:6]
-	row := all[1].Upgrade.Member("n2")
+	row := all[1].Default().Member("n2")
 	row.Step, row.Reason = model.StepFailed, "it did not come back"
 	why := map[string]string{}
 	leader := &Timeline{Self: "n1", Recorder: &trace.Recorder{Take: func(s trace.Span) { why[s.Name] = s.Failure }}}
@@ -82,7 +82,7 @@ func TestTimeline_FailedTurn(t *testing.T) {
 func TestTimeline_RequestedRollback(t *testing.T) {
 	for asked, want := range map[string]bool{"alice": false, "": true} {
 		all := snapshots()[5:]
-		up := all[1].Upgrade
+		up := all[1].Default()
 		up.Phase, up.Back, up.Asked = model.PhaseFailed, model.BackDone, asked
 		failed := false
 		leader := &Timeline{Self: "n1", Recorder: &trace.Recorder{Take: func(s trace.Span) { failed = failed || s.Failed }}}

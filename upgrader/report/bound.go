@@ -15,12 +15,12 @@ import (
 
 // Bound returns the IDs of the members that a rollback cannot revert. Such a member either was already on a
 // later version when the upgrade began and has no previous binary on record, or has lost its previous binary.
-func Bound(p ledger.Picture) (ids []string) {
-	if !kind.Of(p.Upgrade).MovesCluster {
+func Bound(p ledger.Picture, up *model.Upgrade) (ids []string) {
+	if !kind.Of(up).MovesCluster {
 		return nil // for services and hosts, RollbackPossible decides instead
 	}
 	for id, m := range p.Members {
-		if enteredOnLaterVersion(p.Upgrade, m) || rollout.Lost(p.Upgrade, m) {
+		if enteredOnLaterVersion(up, m) || rollout.Lost(up, m) {
 			ids = append(ids, id)
 		}
 	}
@@ -39,12 +39,12 @@ func enteredOnLaterVersion(up *model.Upgrade, m model.Member) bool {
 }
 
 // BoundText returns why an upgrade cannot be rolled back, or "".
-func BoundText(p ledger.Picture) string {
+func BoundText(p ledger.Picture, up *model.Upgrade) string {
 	var all []string
 	say := func(is func(*model.Upgrade, model.Member) bool, what string) {
 		var ids []string
-		for _, id := range Bound(p) {
-			if is(p.Upgrade, p.Members[id]) {
+		for _, id := range Bound(p, up) {
+			if is(up, p.Members[id]) {
 				ids = append(ids, id)
 			}
 		}
@@ -52,7 +52,7 @@ func BoundText(p ledger.Picture) string {
 			all = append(all, strings.Join(Names(p, ids), ", ")+" "+what)
 		}
 	}
-	say(enteredOnLaterVersion, fmt.Sprintf("already ran a later version than %s when this upgrade began, and has no recorded previous binary", p.Upgrade.From))
+	say(enteredOnLaterVersion, fmt.Sprintf("already ran a later version than %s when this upgrade began, and has no recorded previous binary", up.From))
 	say(rollout.Lost, "has lost its previous binary")
 	return strings.Join(all, "; ")
 }

@@ -35,7 +35,7 @@ func leased(p ledger.Picture) map[string]string {
 // silent marks the IDs of the members that do not answer.
 func Budgets(p ledger.Picture, silent map[string]bool) (all []Budget) {
 	out := leased(p)
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		for _, row := range up.Members {
 			if row.Step == model.StepFailed && !up.Completed {
 				out[row.ID] = cmp.Or(out[row.ID], "has failed")

@@ -29,7 +29,7 @@ func TestServiceCalls(t *testing.T) {
 		case len(calls) == 0 && c.want == "":
 		case len(calls) != 1, c.want == "", !strings.Contains(calls[0], c.want):
 			t.Errorf("%s: the calls are %q, want %q", name, calls, c.want)
-		case !slices.Contains(Issues(p), calls[0]):
+		case !slices.Contains(Issues(p, p.Default()), calls[0]):
 			t.Errorf("%s: %q is not among the issues", name, calls[0])
 		}
 	}

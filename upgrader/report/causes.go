@@ -14,11 +14,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// causesOf returns the typed causes of the wait of the run in p. Package view has their words.
-func causesOf(p ledger.Picture) []view.Cause {
-	up := p.Upgrade
+// causesOf returns the typed causes of the wait of a run. Package view has their words.
+func causesOf(p ledger.Picture, up *model.Upgrade) []view.Cause {
 	if rollbackOf(up) == model.BackDone {
-		return append(unfinishedCauses(p), strandedCauses(p)...)
+		return append(unfinishedCauses(p, up), strandedCauses(p, up)...)
 	}
 	waits := up.Phase == model.PhaseFailed || up.Phase == model.PhaseStaged
 	if halted := haltCauses(up.Outage); waits && halted != nil {
@@ -28,18 +27,18 @@ func causesOf(p ledger.Picture) []view.Cause {
 	if !goesOn || up.Phase == model.PhaseStaged || up.Phase == model.PhaseFailed {
 		return nil
 	}
-	if j := p.Job; j != nil && j.State == model.JobFailed && !rollout.Undoing(j) {
+	if j := p.JobOf(up); j != nil && j.State == model.JobFailed && !rollout.Undoing(j) {
 		return []view.Cause{{Kind: view.CauseMigration, Name: j.Action, Detail: j.Error}}
 	}
 	if up.Phase != model.PhaseRolling || up.Turn != nil {
-		return wayBackCauses(p)
+		return wayBackCauses(p, up)
 	}
-	return slices.Concat(wayBackCauses(p), bakeCauses(p), holdCauses(p))
+	return slices.Concat(wayBackCauses(p, up), bakeCauses(p, up), holdCauses(p, up))
 }
 
 // strandedCauses returns one cause for the hosts that are still held after the way back of an outage, or nil.
-func strandedCauses(p ledger.Picture) []view.Cause {
-	o := p.Upgrade.Outage
+func strandedCauses(p ledger.Picture, up *model.Upgrade) []view.Cause {
+	o := up.Outage
 	if o == nil {
 		return nil
 	}
@@ -74,9 +73,9 @@ func haltedBeforeUndo(o *model.Outage) bool {
 }
 
 // unfinishedCauses returns the migrations of the run's package that are still unfinished, if an operator must act on them.
-func unfinishedCauses(p ledger.Picture) (all []view.Cause) {
+func unfinishedCauses(p ledger.Picture, up *model.Upgrade) (all []view.Cause) {
 	for _, o := range p.ServiceData.Owed {
-		if service.ContinuesOwed(p.Upgrade.Archive, o) && owedRemedy(p, o) != "" {
+		if service.ContinuesOwed(up.Archive, o) && owedRemedy(p, o) != "" {
 			all = append(all, view.Cause{Kind: view.CauseUnfinished, Name: o.Name})
 		}
 	}
@@ -84,8 +83,7 @@ func unfinishedCauses(p ledger.Picture) (all []view.Cause) {
 }
 
 // wayBackCauses returns one cause for all hosts that wait because they have lost a way back, or nil.
-func wayBackCauses(p ledger.Picture) []view.Cause {
-	up := p.Upgrade
+func wayBackCauses(p ledger.Picture, up *model.Upgrade) []view.Cause {
 	if up.Phase != model.PhaseRolling || model.WaitWayBack.AcceptedBy(up.Options) {
 		return nil
 	}
@@ -104,9 +102,9 @@ func wayBackCauses(p ledger.Picture) []view.Cause {
 	return []view.Cause{{Kind: view.CauseWayBack, Hosts: shownNames(p, ids), Detail: why}}
 }
 
-func waitingHosts(p ledger.Picture) []string {
+func waitingHosts(p ledger.Picture, up *model.Upgrade) []string {
 	var ids []string
-	for _, row := range p.Upgrade.Members {
+	for _, row := range up.Members {
 		if row.Step == model.StepWaiting {
 			ids = append(ids, row.ID)
 		}
@@ -114,8 +112,7 @@ func waitingHosts(p ledger.Picture) []string {
 	return shownNames(p, ids)
 }
 
-func bakeCauses(p ledger.Picture) (all []view.Cause) {
-	up := p.Upgrade
+func bakeCauses(p ledger.Picture, up *model.Upgrade) (all []view.Cause) {
 	if !spec.Baking(up) || up.Bake == nil {
 		return nil
 	}
@@ -129,7 +126,7 @@ func bakeCauses(p ledger.Picture) (all []view.Cause) {
 		case model.BakeSilent:
 			c.Kind = view.CauseFirstDown
 		case model.BakeApproval:
-			c = view.Cause{Kind: view.CauseApproval, Hosts: waitingHosts(p)}
+			c = view.Cause{Kind: view.CauseApproval, Hosts: waitingHosts(p, up)}
 		}
 		all = append(all, c)
 	}
@@ -140,8 +137,8 @@ func bakeCauses(p ledger.Picture) (all []view.Cause) {
 }
 
 // holdCauses returns the blackouts and the alerts that hold a waiting host now, or that stop the clock of a bake.
-func holdCauses(p ledger.Picture) (all []view.Cause) {
-	up, now := p.Upgrade, time.Now()
+func holdCauses(p ledger.Picture, up *model.Upgrade) (all []view.Cause) {
+	now := time.Now()
 	due := p.DueHolds(up, now)
 	for _, h := range p.HoldsOf(up, now) {
 		if len(h.First) > 0 && spec.Baking(up) {

@@ -37,10 +37,9 @@ const givenUpEffect = "the run fails, and the host counts as down"
 
 // giveUpChoices returns the way out of a turn that never expires. The host may be down in any step, and the record
 // shows that only after rollout.ReturnLimit.
-func giveUpChoices(p ledger.Picture) []choice {
-	up := p.Upgrade
+func giveUpChoices(p ledger.Picture, up *model.Upgrade) []choice {
 	if kind.Dispatched(up) {
-		return overdueChoices(p)
+		return overdueChoices(p, up)
 	}
 	if !rollout.HoldsHost(up) {
 		return nil
@@ -52,8 +51,8 @@ func giveUpChoices(p ledger.Picture) []choice {
 	return []choice{offer(command, "only if `theseus host list` shows that it does not answer, and it cannot return")}
 }
 
-func overdueChoices(p ledger.Picture) (choices []choice) {
-	for _, row := range p.Upgrade.Members {
+func overdueChoices(p ledger.Picture, up *model.Upgrade) (choices []choice) {
+	for _, row := range up.Members {
 		if row.Overdue {
 			choices = append(choices, offer("theseus host give-up "+p.Members[row.ID].Name, givenUpEffect))
 		}

@@ -32,7 +32,7 @@ func packageCommand(p ledger.Picture, version string) string {
 	for _, m := range p.Members {
 		builds = append(builds, model.Archive{Version: m.Version, Images: map[string]string{m.Platform: m.Image}})
 	}
-	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
+	for _, up := range []*model.Upgrade{p.Own(), p.Release} {
 		if up != nil {
 			builds = append(builds, up.Archive)
 		}
@@ -104,10 +104,9 @@ func CompleteAction(up *model.Upgrade) view.Action {
 }
 
 // RollbackAction returns the action that reverts every member.
-func RollbackAction(p ledger.Picture) view.Action {
-	up := p.Upgrade
+func RollbackAction(p ledger.Picture, up *model.Upgrade) view.Action {
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
-	if risks := undoRisks(p); len(risks) > 0 {
+	if risks := undoRisks(p, up); len(risks) > 0 {
 		path := "rollback?ignore=" + strings.Join(risks, ",")
 		a = actionOf("rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up, risks), "start")
 		a.Command = outage.RollbackCommand(risks)

@@ -12,17 +12,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
-// States returns the states that bind the actions on p's run, and those of the hosts that have a turn in it.
-func States(p ledger.Picture, actions []view.Action) confirm.Set {
+// States returns the states that bind the actions on a run, and those of the hosts that have a turn in it.
+func States(p ledger.Picture, up *model.Upgrade, actions []view.Action) confirm.Set {
 	set := confirm.Set{}
 	for _, a := range actions {
-		set.Add(fsm.RunState(confirm.Kind(a.ID), p.Upgrade))
+		set.Add(fsm.RunState(confirm.Kind(a.ID), up))
 	}
-	if p.Upgrade.Status() != "working" { // options may allow a start that is not offered
-		set.Add(fsm.RunState(confirm.Start, p.Upgrade))
+	if up.Status() != "working" { // options may allow a start that is not offered
+		set.Add(fsm.RunState(confirm.Start, up))
 	}
 	estate := p.Estate()
-	for _, turn := range p.Upgrade.Turns() {
+	for _, turn := range up.Turns() {
 		set.Add(fsm.LeaseState(p.Members[turn.Member].Name, estate))
 	}
 	return set

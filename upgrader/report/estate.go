@@ -19,37 +19,36 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Obstacle returns what blocks the run in p, or "". Unlike Obstructed, it includes other runs, maintenances and the
+// Obstacle returns what blocks a run, or "". Unlike Obstructed, it includes other runs, maintenances and the
 // reasons of single hosts.
-func Obstacle(p ledger.Picture) string {
-	up := p.Upgrade
+func Obstacle(p ledger.Picture, up *model.Upgrade) string {
 	switch {
 	case up.Phase.Status() != "working" || up.Paused != nil && up.Turn == nil:
 		return Obstructed(up)
-	case p.Maintenance != nil && !up.Options.Beside() && up.Turn == nil:
-		return MaintenanceText(p)
+	case len(p.Maintenances) > 0 && !up.Options.Beside() && up.Turn == nil:
+		return MaintenanceText(p, p.OldestMaintenance())
 	case kind.Dispatched(up):
-		return cmp.Or(rollout.HeldUp(up, p.Members), yields(p), Obstructed(up))
+		return cmp.Or(rollout.HeldUp(up, p.Members), yields(p, up), Obstructed(up))
 	}
-	return cmp.Or(yields(p), Obstructed(up))
+	return cmp.Or(yields(p, up), Obstructed(up))
 }
 
 // LastingObstacle is like Obstacle, without the waits that need no attention: for another run, and for anything while
 // the run itself is paused, bakes or awaits its window.
-func LastingObstacle(p ledger.Picture) string {
-	if !p.Active(p.Upgrade, time.Now()) {
-		return Obstructed(p.Upgrade)
+func LastingObstacle(p ledger.Picture, up *model.Upgrade) string {
+	if !p.Active(up, time.Now()) {
+		return Obstructed(up)
 	}
-	p.Others = nil
-	return Obstacle(p)
+	p.Runs = []*model.Upgrade{up}
+	return Obstacle(p, up)
 }
 
 // yields is rollout.Yields, with the voters according to the members' records.
-func yields(p ledger.Picture) string {
-	if !p.Active(p.Upgrade, time.Now()) {
+func yields(p ledger.Picture, up *model.Upgrade) string {
+	if !p.Active(up, time.Now()) {
 		return ""
 	}
-	return rollout.Yields(p.Upgrade, p.Estate(), votersOf(p))
+	return rollout.Yields(up, p.Estate(), votersOf(p))
 }
 
 func votersOf(p ledger.Picture) (voters []string) {
@@ -62,9 +61,8 @@ func votersOf(p ledger.Picture) (voters []string) {
 }
 
 // turnsText says what each host with a turn is doing.
-func turnsText(p ledger.Picture) string {
+func turnsText(p ledger.Picture, up *model.Upgrade) string {
 	const listed = 10
-	up := p.Upgrade
 	var all []string
 	for _, turn := range up.Turns() {
 		all = append(all, p.Members[turn.Member].Name+" "+kind.Of(up).Step(up, *up.Member(turn.Member), spec.Unit{}))
@@ -81,8 +79,7 @@ func overdue(up *model.Upgrade, row model.Progress) bool {
 }
 
 // bakeWait completes the wait of a run whose first hosts bake.
-func bakeWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
-	up := p.Upgrade
+func bakeWait(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) *view.WaitingFor {
 	whole, first := spec.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
 	w.Await("", fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), timetext.Span(whole)))
@@ -121,16 +118,14 @@ func bakeWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
 	return w
 }
 
-// OnlyLacksApproval reports whether the run in p has passed its bake, and needs a person only for the routine of an approval.
-func OnlyLacksApproval(p ledger.Picture) bool {
-	up := p.Upgrade
+// OnlyLacksApproval reports whether a run has passed its bake, and needs a person only for the routine of an approval.
+func OnlyLacksApproval(p ledger.Picture, up *model.Upgrade) bool {
 	goesOn := up.Phase == model.PhaseRolling && up.Paused == nil && !up.Stop
 	return goesOn && p.NoLeader == "" && spec.AwaitsApproval(up)
 }
 
 // addFurtherWaits adds the approval and the holds that will remain when the first wait of a bake has ended.
-func addFurtherWaits(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
-	up := p.Upgrade
+func addFurtherWaits(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) *view.WaitingFor {
 	for i, seen := range up.Bake.Waits() {
 		if i > 0 && seen.Cause == model.BakeApproval {
 			w.Subject += andFor + seen.Why
@@ -164,11 +159,11 @@ func offerIgnore(up *model.Upgrade, h lease.RunHold, w *view.WaitingFor) {
 }
 
 // heldWait completes the wait of a run for blackouts and alerts.
-func heldWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
+func heldWait(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) *view.WaitingFor {
 	var reasons []string
-	for _, h := range p.DueHolds(p.Upgrade, time.Now()) {
+	for _, h := range p.DueHolds(up, time.Now()) {
 		reasons = append(reasons, holdText(p, h))
-		offerIgnore(p.Upgrade, h, w)
+		offerIgnore(up, h, w)
 	}
 	w.Await("", strings.Join(reasons, andFor))
 	return w
@@ -176,8 +171,7 @@ func heldWait(p ledger.Picture, w *view.WaitingFor) *view.WaitingFor {
 
 // justReleased reports whether a host's wait for its turn only seems older than its limit, because a pause, a closed window or a
 // hold has just ended. The leader would have recorded a wait of that age.
-func justReleased(p ledger.Picture, since string) bool {
-	up := p.Upgrade
-	timed := up.Phase == model.PhaseRolling && up.Turn == nil && kind.Of(up).TakesHost && yields(p) == ""
+func justReleased(p ledger.Picture, up *model.Upgrade, since string) bool {
+	timed := up.Phase == model.PhaseRolling && up.Turn == nil && kind.Of(up).TakesHost && yields(p, up) == ""
 	return timed && up.Wait.For != rollout.WaitKey(up, true) && time.Since(timetext.Stored(since)) > rollout.Limit(up)
 }

@@ -12,21 +12,21 @@ import (
 
 func afterBake() ledger.Picture {
 	p := estate(time.Now())
-	p.Upgrade.Options = model.Options{First: []string{"a1"}, More: map[string]string{model.OptionBake: "1h"}}
-	p.Upgrade.Bake = &model.Bake{Passed: time.Hour}
+	p.Default().Options = model.Options{First: []string{"a1"}, More: map[string]string{model.OptionBake: "1h"}}
+	p.Default().Bake = &model.Bake{Passed: time.Hour}
 	return p
 }
 
 func TestWorking_AfterBake(t *testing.T) {
 	p := afterBake()
 	for passed, bakes := range map[time.Duration]bool{time.Minute: true, time.Hour: false} {
-		p.Upgrade.Bake.Passed = passed
-		if _, state := working(p, ""); (state == "the first hosts bake") != bakes {
+		p.Default().Bake.Passed = passed
+		if _, state := working(p, p.Default(), ""); (state == "the first hosts bake") != bakes {
 			t.Errorf("after %s: %s", passed, state)
 		}
 	}
-	p.Upgrade.Bake.Wait = &model.BakeWait{Cause: model.BakeApproval}
-	if _, state := working(p, ""); !strings.HasSuffix(state, "wait for an approval") {
+	p.Default().Bake.Wait = &model.BakeWait{Cause: model.BakeApproval}
+	if _, state := working(p, p.Default(), ""); !strings.HasSuffix(state, "wait for an approval") {
 		t.Errorf("without an approval: %s", state)
 	}
 }
@@ -36,9 +36,9 @@ func TestWaiting_AfterBakeHidesNoWait(t *testing.T) {
 	p.Holds.Blackouts = []lease.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
 	approval := model.BakeWait{Cause: model.BakeApproval, Why: "an approval"}
 	for _, waits := range [][]model.BakeWait{{approval}, {{Member: "a1", Cause: model.BakeAlert}, approval}} {
-		p.Upgrade.Bake.Wait = &waits[0]
-		p.Upgrade.Bake.MoreWaits = waits[1:]
-		w := Waiting(p)
+		p.Default().Bake.Wait = &waits[0]
+		p.Default().Bake.MoreWaits = waits[1:]
+		w := Waiting(p, p.Default())
 		for _, want := range []string{"an approval", "holidays", "run approve u1", "--ignore blackout"} {
 			if !strings.Contains(w.What+strings.Join(w.Choices, ";"), want) {
 				t.Errorf("%+v lacks %q", w, want)
@@ -49,9 +49,9 @@ func TestWaiting_AfterBakeHidesNoWait(t *testing.T) {
 
 func TestWaiting_BlackoutOutlastsBake(t *testing.T) {
 	p := afterBake()
-	p.Upgrade.Bake = &model.Bake{At: ledger.Stamp()}
+	p.Default().Bake = &model.Bake{At: ledger.Stamp()}
 	p.Holds.Blackouts = []lease.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
-	if w := Waiting(p); !strings.Contains(w.Then, "holidays") {
+	if w := Waiting(p, p.Default()); !strings.Contains(w.Then, "holidays") {
 		t.Errorf("got %+v", w)
 	}
 }
@@ -59,13 +59,13 @@ func TestWaiting_BlackoutOutlastsBake(t *testing.T) {
 func TestWaiting_StartNamesBlackout(t *testing.T) {
 	const named = "the end of the blackout holidays"
 	afterRollback := func(p *ledger.Picture) {
-		p.Upgrade.Phase, p.Upgrade.Back = model.PhaseFailed, model.BackDone
-		p.Upgrade.Members = []model.Progress{{ID: "a", Step: model.StepReverted, Attempt: 2, Image: "old"}}
-		p.Upgrade.Options.Ignore = []string{model.IgnoreBlackout} // a new start does not inherit it
+		p.Default().Phase, p.Default().Back = model.PhaseFailed, model.BackDone
+		p.Default().Members = []model.Progress{{ID: "a", Step: model.StepReverted, Attempt: 2, Image: "old"}}
+		p.Default().Options.Ignore = []string{model.IgnoreBlackout} // a new start does not inherit it
 	}
 	scheduled := func(at string, ignore ...string) func(*ledger.Picture) {
 		return func(p *ledger.Picture) {
-			p.Upgrade.Schedule = &model.Schedule{At: at, Options: model.Options{Ignore: ignore}}
+			p.Default().Schedule = &model.Schedule{At: at, Options: model.Options{Ignore: ignore}}
 		}
 	}
 	for name, c := range map[string]struct {
@@ -87,12 +87,12 @@ func TestWaiting_StartNamesBlackout(t *testing.T) {
 	} {
 		p := ledger.Picture{
 			Members: map[string]model.Member{"a": {ID: "a", Name: "n1", Platform: "linux/amd64", Image: "old"}},
-			Upgrade: &model.Upgrade{Phase: model.PhaseStaged,
-				Archive: model.Archive{Images: map[string]string{"linux/amd64": "new"}}},
+			Runs: []*model.Upgrade{{Phase: model.PhaseStaged,
+				Archive: model.Archive{Images: map[string]string{"linux/amd64": "new"}}}},
 		}
 		p.Holds.Blackouts = []lease.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
 		c.change(&p)
-		if w := Waiting(p); strings.Contains(w.What, named) != c.named || !strings.HasPrefix(w.Choices[0], c.choice) {
+		if w := Waiting(p, p.Default()); strings.Contains(w.What, named) != c.named || !strings.HasPrefix(w.Choices[0], c.choice) {
 			t.Errorf("%s: got %+v", name, w)
 		}
 	}

@@ -119,8 +119,7 @@ func lastSettled(up *model.Upgrade) (last time.Time) {
 
 // EndOfTurns estimates when the last member's turn ends. It returns "" if there is no basis for an
 // estimate, or if that time has passed. past holds the earlier upgrades, newest first.
-func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
-	up := p.Upgrade
+func EndOfTurns(p ledger.Picture, up *model.Upgrade, past []model.Upgrade, now time.Time) string {
 	rows, probation := turnsLeft(up, p.Members), up.Options.Probation
 	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !rollout.InWindow(up.Options, now) || waitsAtPoint(up) {
 		return ""
@@ -159,12 +158,11 @@ func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
 
 // EndOfDispatch is like EndOfRollout for a run whose hosts go beside others. Its slowest group sets the time, unless
 // the option parallel does. There is no estimate before the first turn or the bake has ended.
-func EndOfDispatch(p ledger.Picture, now time.Time) string {
-	up := p.Upgrade
+func EndOfDispatch(p ledger.Picture, up *model.Upgrade, now time.Time) string {
 	times := turnTimes(up, "")
 	bakes := len(up.Options.First) > 0 && (up.Bake == nil || !up.Bake.Over)
 	rests := bakes || up.Paused != nil || up.Stop || p.Held(up, now)
-	if len(times) == 0 || rests || spec.Halted(up) || Obstacle(p) != "" || !rollout.InWindow(up.Options, now) {
+	if len(times) == 0 || rests || spec.Halted(up) || Obstacle(p, up) != "" || !rollout.InWindow(up.Options, now) {
 		return ""
 	}
 	turn := times.expected("") + up.Options.Probation
@@ -238,9 +236,9 @@ func ExpectedEnd(p model.Profile) time.Time {
 
 // Blocked reports whether the rollout cannot continue after the current turn, because another participant
 // cannot work.
-func Blocked(p ledger.Picture) bool {
+func Blocked(p ledger.Picture, up *model.Upgrade) bool {
 	for id := range p.Unable {
-		row, turn := p.Upgrade.Member(id), p.Upgrade.TurnOf(id)
+		row, turn := up.Member(id), up.TurnOf(id)
 		if row != nil && rollout.Included(*row) && (turn == nil || !turn.Claimed) {
 			return true
 		}

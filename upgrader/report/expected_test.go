@@ -62,7 +62,7 @@ func TestEndOfTurns(t *testing.T) {
 		if one.turn != "" {
 			one.up.Turn = &model.Turn{Member: one.turn, Claimed: true}
 		}
-		if got := EndOfTurns(ledger.Picture{Upgrade: one.up}, one.summary, now); got != want {
+		if got := EndOfTurns(ledger.Picture{Runs: sample.Runs(one.up)}, one.up, one.summary, now); got != want {
 			t.Errorf("%s: %q, want %q", one.name, got, want)
 		}
 	}
@@ -77,25 +77,25 @@ func TestExpectedEnd_OmittedIfPastOrBlocked(t *testing.T) {
 	if now := time.Now(); !Outlived(reported(now.Add(-time.Second))) || Outlived(reported(now.Add(time.Hour))) || Outlived(model.Profile{}) {
 		t.Error("Outlived does not match the expected end")
 	}
-	p := ledger.Picture{Upgrade: sample.Turn(sample.Rollout(), "n2", model.StepLeaving), Unable: map[string]string{"n3": "its disk is full"}}
-	if !Blocked(p) {
+	p := ledger.Picture{Runs: []*model.Upgrade{sample.Turn(sample.Rollout(), "n2", model.StepLeaving)}, Unable: map[string]string{"n3": "its disk is full"}}
+	if !Blocked(p, p.Default()) {
 		t.Error("not blocked although n3 cannot work")
 	}
-	if p.Unable = map[string]string{"n2": "restarts"}; Blocked(p) {
+	if p.Unable = map[string]string{"n2": "restarts"}; Blocked(p, p.Default()) {
 		t.Error("blocked by n2's own restart")
 	}
 }
 
 func TestEndOfTurns_ObserverWaves(t *testing.T) {
 	now := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
-	p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling, Since: stampOf(now)}}
-	p.Upgrade.Options.More = map[string]string{model.OptionMaxUnavailable: "4"}
+	p := ledger.Picture{Members: map[string]model.Member{}, Runs: []*model.Upgrade{{Phase: model.PhaseRolling, Since: stampOf(now)}}}
+	p.Default().Options.More = map[string]string{model.OptionMaxUnavailable: "4"}
 	for i, id := range "abcdefghijk" {
 		p.Members[string(id)] = model.Member{Observer: i >= 3}
-		p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: string(id), Step: model.StepWaiting})
+		p.Default().Members = append(p.Default().Members, model.Progress{ID: string(id), Step: model.StepWaiting})
 	}
-	*p.Upgrade.Member("d") = model.Progress{ID: "d", Step: model.StepDone, Claimed: stampOf(now.Add(-time.Minute)), Settled: stampOf(now)}
-	if got, want := EndOfTurns(p, nil, now), stampOf(now.Add(5*time.Minute)); got != want {
+	*p.Default().Member("d") = model.Progress{ID: "d", Step: model.StepDone, Claimed: stampOf(now.Add(-time.Minute)), Settled: stampOf(now)}
+	if got, want := EndOfTurns(p, p.Default(), nil, now), stampOf(now.Add(5*time.Minute)); got != want {
 		t.Errorf("two waves and three voters end at %q, want %q", got, want)
 	}
 }

@@ -38,7 +38,7 @@ func Features(p ledger.Picture, self model.Member, data model.MigrationReport, l
 // waitsForData describes the migrations that completion also waits for, with their progress.
 func waitsForData(p ledger.Picture, r model.MigrationReport) string {
 	left := Unmigrated(r, model.Expand, model.Migrate)
-	if up := p.Upgrade; left == "" || up == nil || up.OfServices() || up.Completed || up.Phase == model.PhaseStaged {
+	if up := p.Default(); left == "" || up == nil || up.OfServices() || up.Completed || up.Phase == model.PhaseStaged {
 		return ""
 	}
 	return "; completion waits for the migration of the data: " + left
@@ -46,7 +46,7 @@ func waitsForData(p ledger.Picture, r model.MigrationReport) string {
 
 // disabledReason says when the disabled features become available.
 func disabledReason(p ledger.Picture, self model.Member) string {
-	if up := p.Upgrade; up != nil && !up.Completed && up.Archive.Version == self.Version && up.Phase != model.PhaseStaged {
+	if up := p.Default(); up != nil && !up.Completed && up.Archive.Version == self.Version && up.Phase != model.PhaseStaged {
 		return fmt.Sprintf("off until the upgrade to %s is completed: until then members can be rolled back to %s, which could not read it", up.Archive.Version, p.Cluster.Version)
 	}
 	var older []string

@@ -21,10 +21,10 @@ func TestFeatures_DisabledReason(t *testing.T) {
 		p    ledger.Picture
 		want string
 	}{
-		{"under way", ledger.Picture{Upgrade: up(model.PhaseRolling, false), Members: members}, "until the upgrade to 1.1.0 is completed"},
-		{"held", ledger.Picture{Upgrade: up(model.PhaseFinished, false), Members: members}, "can be rolled back to 1.0.0"},
-		{"completed, one is behind", ledger.Picture{Upgrade: up(model.PhaseFinished, true), Members: members}, "every member runs this build: n2 runs 1.0.0"},
-		{"staged only", ledger.Picture{Upgrade: up(model.PhaseStaged, false), Members: members}, "n2 runs 1.0.0"},
+		{"under way", ledger.Picture{Runs: []*model.Upgrade{up(model.PhaseRolling, false)}, Members: members}, "until the upgrade to 1.1.0 is completed"},
+		{"held", ledger.Picture{Runs: []*model.Upgrade{up(model.PhaseFinished, false)}, Members: members}, "can be rolled back to 1.0.0"},
+		{"completed, one is behind", ledger.Picture{Runs: []*model.Upgrade{up(model.PhaseFinished, true)}, Members: members}, "every member runs this build: n2 runs 1.0.0"},
+		{"staged only", ledger.Picture{Runs: []*model.Upgrade{up(model.PhaseStaged, false)}, Members: members}, "n2 runs 1.0.0"},
 		{"nothing on record", ledger.Picture{}, "created by an earlier build of 1.0.0"},
 	} {
 		c.p.Cluster.Version = "1.0.0"
@@ -38,12 +38,12 @@ func TestFeatures_PendingMigrations(t *testing.T) {
 	up := sample.Bringing(model.PhaseFinished, sample.Index)
 	r := Migrations(model.Cluster{}, up, []model.Job{sample.JobAt(sample.Form, model.JobRunning, 600, 1000)})
 	const want = "; completion waits for the migration of the data: item-form (running, 60 %)"
-	if got := waitsForData(ledger.Picture{Upgrade: up}, r); got != want {
+	if got := waitsForData(ledger.Picture{Runs: []*model.Upgrade{up}}, r); got != want {
 		t.Errorf("got %q", got)
 	}
 	for name, up := range map[string]*model.Upgrade{"staged": sample.Bringing(model.PhaseStaged), "completed": sample.Asking(sample.Bringing(model.PhaseFinished), func(up *model.Upgrade) { up.Completed = true }),
 		"done": sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), "none": nil} {
-		if got := waitsForData(ledger.Picture{Upgrade: up}, Migrations(model.Cluster{}, up, nil)); got != "" {
+		if got := waitsForData(ledger.Picture{Runs: []*model.Upgrade{up}}, Migrations(model.Cluster{}, up, nil)); got != "" {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

@@ -92,7 +92,7 @@ func FiguresOf(p ledger.Picture) Figures {
 		if out := p.MaintenanceOf(id); out != nil {
 			one.Maintenance = timetext.Stored(out.Since)
 		}
-		for _, up := range p.Runs() {
+		for _, up := range p.Runs {
 			if turn := up.TurnOf(id); turn != nil && turn.Claimed && kind.Of(up).TakesHost {
 				one.HostTurn = timetext.Stored(up.Member(id).Claimed)
 				one.HostLimit = up.Options.Deadline + up.Options.Probation
@@ -100,18 +100,18 @@ func FiguresOf(p ledger.Picture) Figures {
 		}
 		f.Members = append(f.Members, one)
 	}
-	for _, up := range p.Runs() {
-		run := recordedRun(p.For(up))
-		f.Runs = append(f.Runs, RunFigures{Run: run, Stuck: run.NeedsOperator, Unapproved: OnlyLacksApproval(p.For(up))})
+	for _, up := range p.Runs {
+		run := recordedRun(p, up)
+		f.Runs = append(f.Runs, RunFigures{Run: run, Stuck: run.NeedsOperator, Unapproved: OnlyLacksApproval(p, up)})
 	}
-	if up := p.Upgrade; up != nil {
+	if up := p.Default(); up != nil {
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
-			Progress: float64(Percent(up)) / 100, Stuck: NeedsPerson(p), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
+			Progress: float64(Percent(up)) / 100, Stuck: NeedsPerson(p, up), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
 			KeepsBinary: !kind.Of(up).MovesCluster,
 			Began:       timetext.Stored(up.Started), Ended: timetext.Stored(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		if kind.Of(up).HasPasses {
-			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
+			f.Passes, f.Upgrade.Turn = passFigures(p, up), rollout.Limit(up)
 		}
 		for _, row := range service.ShownPass(up).Members {
 			if m, known := p.Members[row.ID]; known || !up.Completed {
@@ -123,8 +123,7 @@ func FiguresOf(p ledger.Picture) Figures {
 	return f
 }
 
-func passFigures(p ledger.Picture) (all []PassFigures) {
-	up := p.Upgrade
+func passFigures(p ledger.Picture, up *model.Upgrade) (all []PassFigures) {
 	for _, b := range up.Archive.Services {
 		part := service.PassOf(up, b.Name)
 		one := PassFigures{Service: b.Name, From: part.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}

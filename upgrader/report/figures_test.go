@@ -31,7 +31,7 @@ func TestFigures_Rollout(t *testing.T) {
 	members["n2"] = n2
 	delete(members, "n3")
 
-	got := FiguresOf(ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: members, Upgrade: u})
+	got := FiguresOf(ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: members, Runs: []*model.Upgrade{u}})
 
 	want := Figures{Version: "1.0.0", Members: []MemberFigures{
 		{ID: "n1", Name: "n1", Version: "1.1.0", Step: model.StepDone, Took: 15500 * time.Millisecond},
@@ -74,7 +74,7 @@ func TestFigures_ReportWhenOperatorIsNeeded(t *testing.T) {
 		if c.up.Phase == model.PhaseFinished {
 			members = sample.Upgraded("n1", "n2", "n3")
 		}
-		if got := FiguresOf(ledger.Picture{Members: members, Upgrade: c.up}).Upgrade.Stuck; got != c.want {
+		if got := FiguresOf(ledger.Picture{Members: members, Runs: sample.Runs(c.up)}).Upgrade.Stuck; got != c.want {
 			t.Errorf("%s: it needs an operator: %t, want %t", name, got, c.want)
 		}
 	}
@@ -95,7 +95,7 @@ func TestFigures_Rollback(t *testing.T) {
 	} {
 		u := sample.Rollout()
 		u.Phase, u.Asked, u.Back = c.phase, c.asked, c.back
-		if f := FiguresOf(ledger.Picture{Members: sample.Members(), Upgrade: u}).Upgrade; f.RollbackRequested != c.requested || f.Stuck != c.stuck {
+		if f := FiguresOf(ledger.Picture{Members: sample.Members(), Runs: []*model.Upgrade{u}}).Upgrade; f.RollbackRequested != c.requested || f.Stuck != c.stuck {
 			t.Errorf("%s: %+v", c.name, f)
 		}
 	}
@@ -106,7 +106,7 @@ func TestFigures_Rollback(t *testing.T) {
 func TestFigures_NoRevertCountedWithoutTurn(t *testing.T) {
 	u := sample.Reverting()
 	u.Member("n2").Attempt, u.Member("n2").Before = 1, 1
-	for _, m := range FiguresOf(ledger.Picture{Members: sample.Members(), Upgrade: u}).Members {
+	for _, m := range FiguresOf(ledger.Picture{Members: sample.Members(), Runs: []*model.Upgrade{u}}).Members {
 		if want := m.ID == "n2"; m.Reverted != want {
 			t.Errorf("%s was reverted: %t, want %t", m.ID, m.Reverted, want)
 		}

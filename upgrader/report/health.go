@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
-// healthOf sorts the hosts of each service by their reports. causes are those of the run in p.
+// healthOf sorts the hosts of each service by their reports. causes are those of the run that is shown.
 func healthOf(p ledger.Picture, causes []view.Cause) (all []view.Health) {
 	members := slices.SortedFunc(maps.Values(p.Members), func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) })
 	byService := map[string]view.Health{}
@@ -47,7 +47,7 @@ func isOut(p ledger.Picture, causes []view.Cause, m model.Member) bool {
 			return true
 		}
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		row := up.Member(m.ID)
 		if row == nil || row.Host == nil {
 			continue

@@ -11,8 +11,8 @@ import (
 )
 
 // Issues returns the obstacles to a start and the cluster's current problems, sorted.
-func Issues(p ledger.Picture) []string {
-	all := startIssues(p)
+func Issues(p ledger.Picture, up *model.Upgrade) []string {
+	all := startIssues(p, up)
 	for _, f := range PresentIssues(p) {
 		all = append(all, f.String())
 	}
@@ -21,14 +21,14 @@ func Issues(p ledger.Picture) []string {
 }
 
 // startIssues returns the issues that concern only the next start of the upgrade.
-func startIssues(p ledger.Picture) []string {
-	if p.Upgrade == nil {
+func startIssues(p ledger.Picture, up *model.Upgrade) []string {
+	if up == nil {
 		return []string{}
 	}
-	all := append([]string{}, rollout.ScheduleIssues(p.Upgrade)...)
-	why := p.Cluster.FailedBefore(p.Upgrade.Archive)
-	reported := slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // true if memberFailures already reports this failure
-	if why != "" && !reported && p.Upgrade.Phase != model.PhaseFinished {
+	all := append([]string{}, rollout.ScheduleIssues(up)...)
+	why := p.Cluster.FailedBefore(up.Archive)
+	reported := slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Reason == why }) // true if memberFailures already reports this failure
+	if why != "" && !reported && up.Phase != model.PhaseFinished {
 		all = append(all, "this build failed before: "+why)
 	}
 	return all
@@ -42,9 +42,9 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	}
 	serviceIssues(p, add)
 	all = append(all, serviceDataIssues(p)...)
-	if p = p.Daemon(); p.Upgrade != nil {
-		for _, row := range p.Upgrade.Members {
-			for _, f := range memberFailures(p, row) {
+	if up := p.OwnOrRelease(); up != nil {
+		for _, row := range up.Members {
+			for _, f := range memberFailures(p, up, row) {
 				add(row.ID, f)
 			}
 		}
@@ -62,8 +62,8 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 
 // memberFailures returns a member's trial-run findings and failure. A member that was reverted on request has no
 // recorded reason, and so no failure.
-func memberFailures(p ledger.Picture, row model.Progress) []string {
-	all, version := []string{}, p.Upgrade.Archive.Version
+func memberFailures(p ledger.Picture, up *model.Upgrade, row model.Progress) []string {
+	all, version := []string{}, up.Archive.Version
 	for _, f := range row.Findings {
 		all = append(all, "the trial run of "+version+" found: "+f)
 	}
@@ -72,16 +72,16 @@ func memberFailures(p ledger.Picture, row model.Progress) []string {
 	}
 	text := fmt.Sprintf("the upgrade to %s failed there at %s: %s", version, row.Since, row.Reason)
 	if m := p.Members[row.ID]; row.Step == model.StepReverted && m.Image == row.Image {
-		text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", m.Version, afterRevert(p))
+		text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", m.Version, afterRevert(p, up))
 	}
 	return append(all, text)
 }
 
 // afterRevert returns the operator's next step after a member was reverted. If other members are upgraded, it
 // advises a rollback: unstaging would leave them on the version that failed, with no way back.
-func afterRevert(p ledger.Picture) string {
+func afterRevert(p ledger.Picture, up *model.Upgrade) string {
 	upgraded := func(row model.Progress) bool { return row.Step == model.StepDone }
-	if slices.ContainsFunc(p.Upgrade.Members, upgraded) && RollbackPossible(p) {
+	if slices.ContainsFunc(up.Members, upgraded) && RollbackPossible(p, up) {
 		return "`theseus system upgrade rollback` reverts the members that were upgraded"
 	}
 	return "`theseus system upgrade unstage` deletes that upgrade"

@@ -16,9 +16,10 @@ func TestIssues_AfterFailure(t *testing.T) {
 	archive := model.Archive{Digest: "d", Version: "1.1.0", Images: map[string]string{"linux/amd64": "sha256:new"}}
 	of := func(phase model.Phase, row model.Progress) []string {
 		row.ID, row.Image = "1", "sha256:old"
+		up := &model.Upgrade{Phase: phase, Archive: archive, Members: []model.Progress{row}}
 		return Issues(ledger.Picture{Members: map[string]model.Member{"1": member},
 			Cluster: model.Cluster{Version: "1.0.0", Failed: map[string]string{"sha256:new": "it died"}},
-			Upgrade: &model.Upgrade{Phase: phase, Archive: archive, Members: []model.Progress{row}}})
+			Runs:    []*model.Upgrade{up}}, up)
 	}
 	const failed = "this build failed before: it died"
 	for name, c := range map[string]struct{ got, want []string }{
@@ -38,10 +39,10 @@ func TestIssues_AfterFailure(t *testing.T) {
 func TestIssues_MislabelledVersion(t *testing.T) {
 	u := sample.Done(sample.Rollout(), "n1")
 	u.Phase, u.Members = model.PhaseFinished, u.Members[:1]
-	p := ledger.Picture{Cluster: model.Cluster{Version: "1.1.0"}, Upgrade: u, Members: map[string]model.Member{}}
+	p := ledger.Picture{Cluster: model.Cluster{Version: "1.1.0"}, Runs: []*model.Upgrade{u}, Members: map[string]model.Member{}}
 	for version, want := range map[string]int{"1.1.0": 0, "1.0.1": 1} {
 		p.Members["n1"] = model.Member{ID: "n1", Name: "n1", Version: version, Image: sample.NewImage, Platform: "linux/amd64"}
-		if all := Issues(p); len(all) != want || want > 0 && !strings.Contains(all[0], "n1: runs the build of this archive, which is version 1.0.1, not 1.1.0") {
+		if all := Issues(p, p.Default()); len(all) != want || want > 0 && !strings.Contains(all[0], "n1: runs the build of this archive, which is version 1.0.1, not 1.1.0") {
 			t.Errorf("on %s: %q", version, all)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // BehindTarget names the members that do not run the target.
-func BehindTarget(p ledger.Picture) string { return Behind(p, p.Upgrade) }
+func BehindTarget(p ledger.Picture, up *model.Upgrade) string { return Behind(p, up) }
 
 // Lags reports whether a member has yet to catch up with an upgrade. For a service upgrade, it considers only
 // the service that is currently being upgraded.
@@ -43,8 +43,8 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 }
 
 // catchUpChoices returns the ways to upgrade the members that a finished upgrade missed.
-func catchUpChoices(p ledger.Picture) (choices []choice) {
-	up := service.ShownPass(p.Upgrade)
+func catchUpChoices(p ledger.Picture, run *model.Upgrade) (choices []choice) {
+	up := service.ShownPass(run)
 	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
 	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
 	if len(out) > 0 {

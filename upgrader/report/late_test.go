@@ -19,7 +19,7 @@ func TestCatchUpAdvice_ExcludedMember(t *testing.T) {
 	sample.OnNewImage(members, "n2", "x")
 	for boot, want := range map[string]string{"n3-boot1": "start or restart n3: ", "n3-boot0": "start the members that are down: "} {
 		u.Member("n3").Boot = boot
-		w := Waiting(ledger.Picture{Upgrade: u, Members: members})
+		w := Waiting(ledger.Picture{Runs: []*model.Upgrade{u}, Members: members}, u)
 		if w == nil || !strings.HasPrefix(w.Choices[0], want) {
 			t.Errorf("left out as %s: %+v, want %q", boot, w, want)
 		}
@@ -43,7 +43,7 @@ func TestCatchUpAdvice_AttemptsUsedUp(t *testing.T) {
 func TestWaiting_PendingRevert(t *testing.T) {
 	u := sample.At(sample.Rollout(), model.StepReverting, "n2")
 	u.Phase = model.PhaseFailed
-	if w := Waiting(ledger.Picture{Upgrade: u, Members: sample.Members()}); w.What != "n2 to be reverted, when every other member is up" {
+	if w := Waiting(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}, u); w.What != "n2 to be reverted, when every other member is up" {
 		t.Errorf("Waiting = %+v", w)
 	}
 }

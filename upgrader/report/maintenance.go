@@ -7,9 +7,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// MaintenanceText describes the maintenance in p, and how it ends.
-func MaintenanceText(p ledger.Picture) string {
-	m, name := p.Maintenance, p.Members[p.Maintenance.Member].Name
+// MaintenanceText describes a maintenance, and how it ends.
+func MaintenanceText(p ledger.Picture, m *model.Maintenance) string {
+	name := p.Members[m.Member].Name
 	remedy := "`theseus host maintenance exit " + name + "` ends it"
 	if m.Step == model.MaintenanceExiting {
 		remedy = "it ends when the host is healthy, or with `theseus host give-up " + name + "`"
@@ -19,8 +19,9 @@ func MaintenanceText(p ledger.Picture) string {
 
 // RefuseInMaintenance returns an error if a host is in maintenance.
 func RefuseInMaintenance(p ledger.Picture) error {
-	if p.Maintenance == nil {
+	m := p.OldestMaintenance()
+	if m == nil {
 		return nil
 	}
-	return model.Problemf(model.Conflict, "%s", MaintenanceText(p))
+	return model.Problemf(model.Conflict, "%s", MaintenanceText(p, m))
 }

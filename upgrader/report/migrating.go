@@ -19,8 +19,7 @@ import (
 //
 // The job on record is only the latest one, so the names come from the phases that are due. Expand and migrate run before
 // the completion, while a rollback is still a way out. Contract and task run after it, and then none may be offered.
-func migrationWait(p ledger.Picture, w *view.WaitingFor) {
-	up := p.Upgrade
+func migrationWait(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) {
 	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{chooseBack}
 	if up.Completed {
 		names, back = rollout.Unfinished(up, model.Contract, model.Task), nil
@@ -28,26 +27,26 @@ func migrationWait(p ledger.Picture, w *view.WaitingFor) {
 	if up.OfServices() && !up.Completed {
 		back = []choice{kind.ChoicesOf(up).Rollback}
 	}
-	if p.Job.OfService() != nil && !slices.Contains(names, p.Job.Action) { // an operator repeats an earlier phase
-		names = slices.Insert(names, 0, p.Job.Action)
+	if p.JobOf(up).OfService() != nil && !slices.Contains(names, p.JobOf(up).Action) { // an operator repeats an earlier phase
+		names = slices.Insert(names, 0, p.JobOf(up).Action)
 	}
 	if rollout.OnlyMigrates(up) {
 		names, back = rollout.Unfinished(up, model.MigrationPhases()...), nil
 	}
 	choices := func(all ...choice) []choice { return append(all, back...) }
-	w.Await("", DataText(p, names))
-	if rollout.HoldsWrites(up, p.Job) {
-		w.Until, w.Then = stallsAt(up, p.Job), "the migration is paused if it has made no progress, and other writes are accepted again"
+	w.Await("", DataText(p, up, names))
+	if rollout.HoldsWrites(up, p.JobOf(up)) {
+		w.Until, w.Then = stallsAt(up, p.JobOf(up)), "the migration is paused if it has made no progress, and other writes are accepted again"
 		w.Timeout = true
 	}
 	// A job that has failed, stalled or been paused does not go on by itself, so each of those waits for an operator.
-	switch j := p.Job; {
+	switch j := p.JobOf(up); {
 	case j.OfService() != nil && j.State == model.JobFailed:
 		w.For = view.Operator
 		w.Since = j.Ended
 		w.Options = choices(chooseLog(j.ID), offer("theseus jobs run "+j.Action, "run it again"))
 	case j.OfService() != nil:
-		attemptWait(p, w, back)
+		attemptWait(p, up, w, back)
 	case j != nil && j.State == model.JobFailed:
 		w.For = view.Operator
 		w.Since = j.Ended
@@ -74,10 +73,10 @@ func chooseRetry(j *model.Job) choice {
 }
 
 // DataText describes the named pending migrations and their progress.
-func DataText(p ledger.Picture, names []string) string {
+func DataText(p ledger.Picture, up *model.Upgrade, names []string) string {
 	var all []string
 	for _, name := range names {
-		all = append(all, name+" "+jobText(p.Job, name))
+		all = append(all, name+" "+jobText(p.JobOf(up), name))
 	}
 	return "the data: " + strings.Join(all, ", ")
 }
@@ -119,8 +118,8 @@ func stallsAt(up *model.Upgrade, j *model.Job) string {
 }
 
 // undoWait describes the wait of a rollback while migrations are undone.
-func undoWait(p ledger.Picture) *view.WaitingFor {
-	up, j := p.Upgrade, p.Job
+func undoWait(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
+	j := p.JobOf(up)
 	w := &view.WaitingFor{Since: up.Since}
 	if !rollout.Undoing(j) {
 		j = nil // ignore a forward migration, which the rollback is about to end

@@ -28,8 +28,8 @@ func TestProfile_NeedsOperator(t *testing.T) {
 		up := sample.Bringing(c.phase)
 		job := sample.JobAt(sample.Form, c.state, 600, 1000)
 		up.Job = job.ID
-		p := ledger.Picture{Upgrade: up, Job: &job, NoLeader: c.noLeader, Cluster: model.Cluster{Level: fsm.Level}}
-		if got := Profile(p).Params["needs-operator"]; got != c.want {
+		p := ledger.Picture{Runs: sample.Runs(up), Jobs: sample.Jobs(up, &job), NoLeader: c.noLeader, Cluster: model.Cluster{Level: fsm.Level}}
+		if got := Profile(p, p.Default()).Params["needs-operator"]; got != c.want {
 			t.Errorf("%s: needs-operator = %v, want %v", name, got, c.want)
 		}
 	}
@@ -38,12 +38,12 @@ func TestProfile_NeedsOperator(t *testing.T) {
 func TestWaiting_StalledMigration(t *testing.T) {
 	up, job := sample.Bringing(model.PhaseMigrating), sample.Holding(sample.JobAt(sample.Form, model.JobRunning, 600, 1000))
 	up.Job = job.ID
-	p := ledger.Picture{Upgrade: up, Job: &job, Cluster: model.Cluster{Level: fsm.Level}}
-	if w := Waiting(p); w.Until != "2026-11-21T10:02:10Z" || !strings.Contains(w.Then, "other writes are accepted again") {
+	p := ledger.Picture{Runs: sample.Runs(up), Jobs: sample.Jobs(up, &job), Cluster: model.Cluster{Level: fsm.Level}}
+	if w := Waiting(p, p.Default()); w.Until != "2026-11-21T10:02:10Z" || !strings.Contains(w.Then, "other writes are accepted again") {
 		t.Errorf("wait while running: %+v", w)
 	}
 	job.Migration.Paused = rollout.StalledBy + "no progress for 2m"
-	w := Waiting(p)
+	w := Waiting(p, p.Default())
 	if w.Until != "" || !strings.Contains(w.What, "is paused by theseus: no progress for 2m, 600 of 1000 (60 %)") || !strings.Contains(w.What, "other writes are accepted again") ||
 		!strings.Contains(strings.Join(w.Choices, "\n"), "theseus jobs resume "+job.ID) {
 		t.Errorf("wait while paused: %+v", w)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/release"
 	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -15,7 +16,6 @@ import (
 
 // missingMigrations returns a finding for each migration that a running version needs, and that no upgrade is about to run.
 func missingMigrations(p ledger.Picture) []model.Finding {
-	p = p.Daemon()
 	newest := newestVersion(p)
 	var all []model.Finding
 	for _, m := range release.UnfinishedMigrations(p.Migrations, newest) {
@@ -42,8 +42,7 @@ func missingMigrations(p ledger.Picture) []model.Finding {
 // MigrationsUnderWay returns a finding for each migration that a finished upgrade is converting the data with, or is
 // about to. A contract migration is not due before the completion, and a task converts no data.
 func MigrationsUnderWay(p ledger.Picture) (all []model.Finding) {
-	p = p.Daemon()
-	up := WithData(p)
+	up := WithData(p, p.Own())
 	if up == nil || up.Phase != model.PhaseFinished {
 		return nil
 	}
@@ -89,18 +88,17 @@ func newestVersion(p ledger.Picture) string {
 
 // UnmetMigrations returns a finding for each migration that the staged version needs, and that neither the data has had
 // nor the package brings.
-func UnmetMigrations(p ledger.Picture) []model.Finding {
-	p = p.Daemon()
-	if p.Upgrade == nil || rollout.OnlyMigrates(p.Upgrade) {
+func UnmetMigrations(p ledger.Picture, up *model.Upgrade) []model.Finding {
+	if up == nil || !kind.Of(up).MovesCluster || rollout.OnlyMigrates(up) {
 		return nil
 	}
 	var all []model.Finding
-	for _, m := range release.UnmetMigrations(p.Migrations, p.Upgrade.Archive) {
-		if isPending(p.Release, m.Name) && p.Upgrade.Phase == model.PhaseStaged {
+	for _, m := range release.UnmetMigrations(p.Migrations, up.Archive) {
+		if isPending(p.Release, m.Name) && up.Phase == model.PhaseStaged {
 			continue // the previous upgrade still runs it, and has a finding of its own
 		}
 		all = append(all, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
-			What:   fmt.Sprintf("%s; %s needs it, and this package does not bring it", missingText(m), p.Upgrade.Archive.Version),
+			What:   fmt.Sprintf("%s; %s needs it, and this package does not bring it", missingText(m), up.Archive.Version),
 			Remedy: missingRemedy(p, m)})
 	}
 	return all
@@ -108,7 +106,7 @@ func UnmetMigrations(p ledger.Picture) []model.Finding {
 
 // willRun reports whether an upgrade on record runs the named migration without an operator.
 func willRun(p ledger.Picture, name string) bool {
-	up := WithData(p)
+	up := WithData(p, p.Own())
 	if !isPending(up, name) {
 		return false
 	}
@@ -127,8 +125,8 @@ func isPending(up *model.Upgrade, name string) bool {
 }
 
 func jobFailed(p ledger.Picture, name string) bool {
-	for _, j := range []*model.Job{p.Job, p.ReleaseJob} {
-		if j != nil && j.Action == name && j.State == model.JobFailed {
+	for _, j := range p.Jobs {
+		if j.Action == name && j.State == model.JobFailed {
 			return true
 		}
 	}
@@ -144,7 +142,7 @@ func missingText(m model.RecordedMigration) string {
 
 // missingRemedy says how to run a missing migration.
 func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
-	up, run := WithData(p), "`theseus jobs run "+m.Name+"`"
+	up, run := WithData(p, p.Own()), "`theseus jobs run "+m.Name+"`"
 	switch {
 	case !isPending(up, m.Name):
 	case up.Job != "" && !jobFailed(p, m.Name):
@@ -160,8 +158,8 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 	if release.Older(m.Version, versionAfter(p)) {
 		remedy = "stage the package of " + m.Version + ", which installs nothing, and use " + run
 	}
-	switch staged := p.Upgrade; {
-	case staged == nil, staged == p.Release:
+	switch staged := p.Own(); {
+	case staged == nil:
 	case staged.Status() == "working": // unstaging would stop it
 		return "after the running upgrade, " + remedy
 	case staged.Completed && staged.Archive.Version != m.Version: // the next package replaces it
@@ -175,7 +173,7 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 
 // versionAfter returns the cluster version after the upgrade that is under way, if there is one.
 func versionAfter(p ledger.Picture) string {
-	if up := p.Upgrade; up != nil && (up.Status() == "working" || up.Status() == "finished") {
+	if up := p.OwnOrRelease(); up != nil && (up.Status() == "working" || up.Status() == "finished") {
 		return up.Archive.Version
 	}
 	return p.Cluster.Version
@@ -195,14 +193,13 @@ func MissedMigrationsRemedy(up *model.Upgrade) string {
 }
 
 // missedMigrationsWait describes the wait of such a package.
-func missedMigrationsWait(p ledger.Picture) *view.WaitingFor {
-	up := p.Upgrade
+func missedMigrationsWait(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
 	w := &view.WaitingFor{For: view.Operator, Subject: MissedMigrationsText(up), Since: up.Since}
 	left := rollout.Unfinished(up, model.MigrationPhases()...)
 	switch {
-	case p.Job != nil:
+	case p.JobOf(up) != nil:
 		w.Options = []choice{spec.Wait}
-		migrationWait(p, w)
+		migrationWait(p, up, w)
 	case len(left) > 0:
 		w.Options = []choice{offer("theseus jobs run "+left[0]+" --follow", "")}
 	default:

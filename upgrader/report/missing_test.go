@@ -22,14 +22,14 @@ func TestMissingMigrations(t *testing.T) {
 		p       ledger.Picture
 		want    string // the end of the finding; "" for none
 	}{
-		"it is about to run":          {"1.1.0", ledger.Picture{Upgrade: completed}, ""},
+		"it is about to run":          {"1.1.0", ledger.Picture{Runs: []*model.Upgrade{completed}}, ""},
 		"unstaged, and about to run":  {"1.1.0", ledger.Picture{Release: completed}, ""},
-		"the next is only staged":     {"1.1.0", ledger.Picture{Release: completed, Upgrade: next(model.PhaseStaged)}, ""},
+		"the next is only staged":     {"1.1.0", ledger.Picture{Release: completed, Runs: []*model.Upgrade{next(model.PhaseStaged)}}, ""},
 		"no member runs that version": {"1.0.0", ledger.Picture{}, ""},
-		"its job has failed":          {"1.1.0", ledger.Picture{Upgrade: completed, Job: &failed}, ": run it with `theseus jobs run item-tidy`"},
-		"failed behind a staged one": {"1.1.0", ledger.Picture{Release: completed, ReleaseJob: &failed, Upgrade: next(model.PhaseStaged)},
+		"its job has failed":          {"1.1.0", ledger.Picture{Runs: sample.Runs(completed), Jobs: sample.Jobs(completed, &failed)}, ": run it with `theseus jobs run item-tidy`"},
+		"failed behind a staged one": {"1.1.0", ledger.Picture{Release: completed, Jobs: sample.Jobs(completed, &failed), Runs: []*model.Upgrade{next(model.PhaseStaged)}},
 			": run it with `theseus jobs run item-tidy`"},
-		"the next has dropped it": {"1.1.1", ledger.Picture{Release: completed, Upgrade: next(model.PhaseFinished)},
+		"the next has dropped it": {"1.1.1", ledger.Picture{Release: completed, Runs: []*model.Upgrade{next(model.PhaseFinished)}},
 			"has not run: stage the package of 1.1.0, which installs nothing, and use `theseus jobs run item-tidy`"},
 		"restored without its upgrade": {"1.1.0", ledger.Picture{}, "has not run: upgrade with the package of 1.1.0"},
 	} {

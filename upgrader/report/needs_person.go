@@ -15,21 +15,20 @@ import (
 // BlockedThreshold is how long a run must be blocked before operators are told. Most obstacles pass sooner.
 const BlockedThreshold = 5 * time.Minute
 
-// NeedsPerson reports whether the run in p needs a person now. The screen, the param needs-operator, the messages, the
+// NeedsPerson reports whether a run needs a person now. The screen, the param needs-operator, the messages, the
 // metrics and the dashboard all show this answer. p must come from WithAlarms.
-func NeedsPerson(p ledger.Picture) bool {
+func NeedsPerson(p ledger.Picture, up *model.Upgrade) bool {
 	p.NoLeader = "" // an election ends by itself, and a lost quorum is no matter of one run
-	up := p.Upgrade
 	lost := slices.ContainsFunc(up.Members, func(row model.Progress) bool { return overdue(up, row) })
 	switch {
-	case isCalled(p, up), awaitsOperator(p), blockedWithoutLimit(p):
+	case isCalled(p, up), awaitsOperator(p, up), blockedWithoutLimit(p, up):
 		return true
 	case up.Status() == "working":
 		return lost
 	case up.Status() == "staged":
 		return false
 	}
-	return leftData(p) || leftServiceDown(p)
+	return leftData(p, up) || leftServiceDown(p, up)
 }
 
 // WithAlarms returns p with the troubles and the calls, which NeedsPerson needs for these runs. calls may be nil. It reads
@@ -54,30 +53,29 @@ func isCalled(p ledger.Picture, up *model.Upgrade) bool {
 		slices.ContainsFunc(p.LeftDown, func(one model.LeftDown) bool { return one.Run == up.ID && !one.OfHosts })
 }
 
-// awaitsOperator reports whether only an operator can move the run in p on.
-func awaitsOperator(p ledger.Picture) bool {
-	up := p.Upgrade
+// awaitsOperator reports whether only an operator can move a run on.
+func awaitsOperator(p ledger.Picture, up *model.Upgrade) bool {
 	settled := up.Asked != "" && outcomeOf(up) == model.OutcomeRolledBack // the operator has dealt with the failure
 	if settled || kind.Of(up).Attention(up).Harmless {
 		return false
 	}
-	w := Waiting(p)
+	w := Waiting(p, up)
 	return w != nil && w.ForOperator()
 }
 
-// blockedWithoutLimit reports whether an obstacle has held the run in p up for some time, and no timeout will end that wait.
+// blockedWithoutLimit reports whether an obstacle has held a run up for some time, and no timeout will end that wait.
 // The waits of a schedule's runs have calls instead.
-func blockedWithoutLimit(p ledger.Picture) bool {
-	if kind.Of(p.Upgrade).Attention(p.Upgrade).Patient || LastingObstacle(p) == "" {
+func blockedWithoutLimit(p ledger.Picture, up *model.Upgrade) bool {
+	if kind.Of(up).Attention(up).Patient || LastingObstacle(p, up) == "" {
 		return false
 	}
-	w := Waiting(p)
+	w := Waiting(p, up)
 	if w == nil {
 		return false
 	}
 	since := w.Since
-	if p.Maintenance != nil && p.Upgrade.Turn == nil { // the run's clock stands
-		since = max(p.Upgrade.Since, p.Maintenance.Since)
+	if m := p.OldestMaintenance(); m != nil && up.Turn == nil { // the run's clock stands
+		since = max(up.Since, m.Since)
 	} else if w.Timeout {
 		return false
 	}
@@ -85,8 +83,8 @@ func blockedWithoutLimit(p ledger.Picture) bool {
 }
 
 // leftData reports whether a rollback has left a migration unfinished, or a host without its old version.
-func leftData(p ledger.Picture) bool {
-	return slices.ContainsFunc(causesOf(p), func(c view.Cause) bool {
+func leftData(p ledger.Picture, up *model.Upgrade) bool {
+	return slices.ContainsFunc(causesOf(p, up), func(c view.Cause) bool {
 		return c.Kind == view.CauseUnfinished || c.Kind == view.CauseStranded
 	})
 }
@@ -99,9 +97,8 @@ func leftOwed(p ledger.Picture, up *model.Upgrade) bool {
 	})
 }
 
-// leftServiceDown reports whether a service is unhealthy after a failed turn of the ended run in p, or healthy on no host.
-func leftServiceDown(p ledger.Picture) bool {
-	up := p.Upgrade
+// leftServiceDown reports whether a service is unhealthy after a failed turn of an ended run, or healthy on no host.
+func leftServiceDown(p ledger.Picture, up *model.Upgrade) bool {
 	for _, row := range up.Members {
 		if len(kind.LeftDown(up, row, p.Members[row.ID])) > 0 {
 			return true

@@ -14,7 +14,7 @@ import (
 func rolledBack() ledger.Picture {
 	up := &model.Upgrade{ID: "u", Phase: model.PhaseFailed, Back: model.BackDone, Asked: "alice", Runs: 1,
 		Archive: model.Archive{Service: "db", Version: "2", Services: []model.ServiceBuild{{Name: "db", Version: "2"}}}}
-	p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{}}
+	p := ledger.Picture{Runs: []*model.Upgrade{up}, Members: map[string]model.Member{}}
 	for _, id := range []string{"n1", "n2"} {
 		p.Members[id] = model.Member{ID: id, Name: id, Services: []model.Instance{{Service: "db", Healthy: true}}}
 		up.Members = append(up.Members, model.Progress{ID: id, Service: "db", Step: model.StepReverted})
@@ -24,9 +24,9 @@ func rolledBack() ledger.Picture {
 
 func TestNeedsPerson_OneAnswer(t *testing.T) {
 	inMaintenance := func(p *ledger.Picture, age time.Duration) {
-		p.Upgrade = sample.Rollout()
+		p.Runs = []*model.Upgrade{sample.Rollout()}
 		p.Members = sample.Members()
-		p.Maintenance = &model.Maintenance{Member: "n1", Since: model.Stamp(time.Now().Add(-age))}
+		p.Maintenances = []model.Maintenance{{Member: "n1", Since: model.Stamp(time.Now().Add(-age))}}
 	}
 	for name, c := range map[string]struct {
 		arrange func(*ledger.Picture)
@@ -34,11 +34,11 @@ func TestNeedsPerson_OneAnswer(t *testing.T) {
 	}{
 		"rolled back": {func(*ledger.Picture) {}, false},
 		"with an unfinished migration": {func(p *ledger.Picture) {
-			p.Upgrade.Archive.Migrations = []model.Migration{{Name: "fill", Service: "db", Phase: model.Migrate}}
+			p.Default().Archive.Migrations = []model.Migration{{Name: "fill", Service: "db", Phase: model.Migrate}}
 			p.ServiceData.Owed = []model.OwedMigration{{Service: "db", Name: "fill", Phase: model.Migrate}}
 		}, true},
 		"with an instance that stays unhealthy": {func(p *ledger.Picture) {
-			p.Upgrade.Members[0].LeftUnhealthy = true
+			p.Default().Members[0].LeftUnhealthy = true
 			p.Members["n1"].Services[0].Healthy = false
 		}, true},
 		"with no healthy instance": {func(p *ledger.Picture) {
@@ -53,7 +53,7 @@ func TestNeedsPerson_OneAnswer(t *testing.T) {
 	} {
 		p := rolledBack()
 		c.arrange(&p)
-		shown, figures := View(p), FiguresOf(p)
+		shown, figures := View(p, p.Default()), FiguresOf(p)
 		answers := [...]bool{shown.NeedsOperator, view.Summarize(shown).NeedsYou, figures.Upgrade.Stuck, figures.Runs[0].Stuck}
 		if answers != [...]bool{c.want, c.want, c.want, c.want} {
 			t.Errorf("%s: the param, the screen and the metrics say %v, want %t", name, answers, c.want)

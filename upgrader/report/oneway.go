@@ -10,8 +10,7 @@ import (
 // resyncChoice returns the remedy for when the previous version cannot read the canary's records, or "". In
 // that state a start is refused because the records differ, and a rollback fails. The other members are not
 // upgraded yet, so their records are still readable.
-func resyncChoice(p ledger.Picture) string {
-	up := p.Upgrade
+func resyncChoice(p ledger.Picture, up *model.Upgrade) string {
 	if up.Proof == nil || up.Proof.Unfit || len(up.Proof.Findings) == 0 || up.Back == model.BackDone {
 		return ""
 	}

@@ -24,7 +24,7 @@ func TestWaiting_OffersResync(t *testing.T) {
 		u.Phase = model.PhaseFailed
 		sample.OnNewImage(members, "n2", "x")
 		c.change(u, members)
-		choices := Waiting(ledger.Picture{Upgrade: u, Members: members}).Choices
+		choices := Waiting(ledger.Picture{Runs: []*model.Upgrade{u}, Members: members}, u).Choices
 		if !strings.HasPrefix(choices[0], c.first) || !strings.Contains(strings.Join(choices, "\n"), back) {
 			t.Errorf("%s: %q, want %q first", name, choices, c.first)
 		}

@@ -66,8 +66,8 @@ func TestFinalState_CauseOfRollback(t *testing.T) {
 		if c.want != c.final {
 			u.Member("n2").Reason = "not verified" // the history must not add a second cause
 		}
-		p := ledger.Picture{Upgrade: u, Members: sample.Members()}
-		if got := Profile(p).Params["final-state"]; got != c.want {
+		p := ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}
+		if got := Profile(p, p.Default()).Params["final-state"]; got != c.want {
 			t.Errorf("%s: the profile has %q, want %q", name, got, c.want)
 		}
 		if got := Summary(*u, p.Members).Final; got != c.want {

@@ -26,9 +26,8 @@ func PastView(p ledger.Picture, up model.Upgrade) view.Run {
 	ended.Phase = model.Phase(pastStatus(up)) // a stopped run keeps its last phase
 	ended.Rollback = ""
 	ended.Paused = nil
-	then.Upgrade = &ended
 
-	r := recordedView(then)
+	r := recordedView(then, &ended)
 	r.Past = true
 	r.Outcome = pastOutcome(up)
 	r.AskedBy = askedBy(&up)

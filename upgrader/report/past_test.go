@@ -40,8 +40,8 @@ func TestPastView_SaysWhatHappened(t *testing.T) {
 		}, "was rolled back", "migrations had begun"},
 	} {
 		p := rolledBack()
-		up := *p.Upgrade
-		p.Upgrade = nil
+		up := *p.Default()
+		p.Runs = nil
 		c.arrange(&up)
 		text := view.Summarize(PastView(p, up)).Text()
 		if !strings.Contains(text, c.says) || strings.Contains(text, c.lacks) {

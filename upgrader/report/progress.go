@@ -25,12 +25,12 @@ const (
 	dataCompleted = "completed"
 )
 
-// WithData returns the upgrade whose migrations to report. That is the one on record, unless the previous one
-// has pending migrations and no newer one has started.
-func WithData(p ledger.Picture) *model.Upgrade {
-	begun := p.Upgrade != nil && p.Upgrade.Phase != model.PhaseStaged
-	if begun || p.Release == nil || p.Upgrade != nil && len(rollout.Unfinished(p.Release, model.MigrationPhases()...)) == 0 {
-		return p.Upgrade
+// WithData returns the upgrade whose migrations to report. That is up, which may be nil, unless the release
+// has pending migrations and up has not started.
+func WithData(p ledger.Picture, up *model.Upgrade) *model.Upgrade {
+	begun := up != nil && up.Phase != model.PhaseStaged
+	if begun || p.Release == nil || up != nil && len(rollout.Unfinished(p.Release, model.MigrationPhases()...)) == 0 {
+		return up
 	}
 	return p.Release
 }

@@ -128,12 +128,12 @@ func TestWithData_PicksUpgradeWithPendingMigrations(t *testing.T) {
 	}{
 		{"nothing", ledger.Picture{}, nil},
 		{"the last one", ledger.Picture{Release: done}, done},
-		{"staged", ledger.Picture{Upgrade: staged}, staged},
-		{"staged, previous migrations done", ledger.Picture{Upgrade: staged, Release: done}, staged},
-		{"staged, previous migrations pending", ledger.Picture{Upgrade: staged, Release: left}, left},
-		{"started, previous migrations pending", ledger.Picture{Upgrade: begun, Release: left}, begun},
+		{"staged", ledger.Picture{Runs: []*model.Upgrade{staged}}, staged},
+		{"staged, previous migrations done", ledger.Picture{Runs: []*model.Upgrade{staged}, Release: done}, staged},
+		{"staged, previous migrations pending", ledger.Picture{Runs: []*model.Upgrade{staged}, Release: left}, left},
+		{"started, previous migrations pending", ledger.Picture{Runs: []*model.Upgrade{begun}, Release: left}, begun},
 	} {
-		if got := WithData(one.p); got != one.want {
+		if got := WithData(one.p, one.p.Default()); got != one.want {
 			t.Errorf("%s: %+v", one.name, got)
 		}
 	}

@@ -30,7 +30,7 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 		why, how = "is not completed: it waits for "+late, how+" --without NAME"
 	case rollout.Soaking(up):
 		why = "soaks until " + SoaksUntil(up)
-		if len(Bound(p)) == 0 {
+		if len(Bound(p, up)) == 0 {
 			why += ", and can be rolled back until then"
 		}
 	}
@@ -47,32 +47,32 @@ func RefuseRollingBack(up *model.Upgrade) error {
 func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	why := "has migrated data and is not completed"
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
-		why = "waits for " + DataText(p, names)
+		why = "waits for " + DataText(p, up, names)
 	}
 	return model.Problemf(model.Conflict, "%s %s; complete it before %s: `theseus system upgrade progress` shows its progress", runName(up), why, what)
 }
 
 // RefuseRollback returns an error if a rollback is impossible, or would leave members on a later version.
-func RefuseRollback(p ledger.Picture) error {
-	switch up := p.Upgrade; {
+func RefuseRollback(p ledger.Picture, up *model.Upgrade) error {
+	switch {
 	case !kind.Of(up).CanRevert:
 		return model.Problemf(model.Conflict, "%s, so there is nothing to roll back: `%s` stops it",
 			kind.Of(up).NoRollback, kind.Command(up, "unstage"))
 	case up.NoReturn != nil:
 		return model.Problemf(model.Conflict, "%s cannot be rolled back: %s", runName(up), rollout.NoReturnText(up))
 	}
-	ids := Bound(p)
+	ids := Bound(p, up)
 	if len(ids) == 0 {
 		return nil
 	}
 	var helps []string
-	if slices.ContainsFunc(ids, func(id string) bool { return rollout.Lost(p.Upgrade, p.Members[id]) }) {
+	if slices.ContainsFunc(ids, func(id string) bool { return rollout.Lost(up, p.Members[id]) }) {
 		helps = append(helps, "restore the file that `theseus system upgrade why` names")
 	}
 	if len(ids) < len(p.Members) {
 		helps = append(helps, fmt.Sprintf("remove it first with `theseus system ha remove %s`; it can join again afterwards", Names(p, ids)[0]))
 	}
-	text := fmt.Sprintf("roll back to %s: %s", p.Upgrade.From, BoundText(p))
+	text := fmt.Sprintf("roll back to %s: %s", up.From, BoundText(p, up))
 	if len(helps) > 0 {
 		text += ": " + strings.Join(helps, ", or ")
 	}

@@ -26,7 +26,7 @@ func TestRollbackAction_WarnsOfMigratedData(t *testing.T) {
 		if c.service != "" {
 			up.Archive.Services = []model.ServiceBuild{{Name: c.service}}
 		}
-		if effect := RollbackAction(ledger.Picture{Upgrade: up}).Effect; strings.Contains(effect, "not converted back") != c.warns {
+		if effect := RollbackAction(ledger.Picture{Runs: []*model.Upgrade{up}}, up).Effect; strings.Contains(effect, "not converted back") != c.warns {
 			t.Errorf("%s: %s", name, effect)
 		}
 	}

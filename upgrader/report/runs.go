@@ -20,8 +20,8 @@ import (
 func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
 	p.Past = history
 	all := []model.Run{}
-	for _, up := range p.Runs() {
-		all = append(all, recordedRun(p.For(up)))
+	for _, up := range p.Runs {
+		all = append(all, recordedRun(p, up))
 	}
 	for _, up := range history {
 		if !slices.ContainsFunc(all, func(r model.Run) bool { return r.ID == up.ID }) {
@@ -70,24 +70,22 @@ func selectionOf(o model.Options) map[string]string {
 	return all
 }
 
-func recordedRun(p ledger.Picture) model.Run {
-	up := p.Upgrade
-	w := cmp.Or(Waiting(p), &view.WaitingFor{})
+func recordedRun(p ledger.Picture, up *model.Upgrade) model.Run {
+	w := cmp.Or(Waiting(p, up), &view.WaitingFor{})
 	r := runOf(up, p.Shown())
 	r.Status = up.Status()
 	r.Open = !up.Completed
-	r.NeedsOperator = NeedsPerson(p)
+	r.NeedsOperator = NeedsPerson(p, up)
 	r.Outcome = outcomeOf(up)
-	r.State = runState(p, w)
+	r.State = runState(p, up, w)
 	r.Detail = cmp.Or(w.Why, "waits for "+w.What)
 	if r.Outcome != "" {
-		r.Detail = detail(p, r, finalNow(up, p.Shown()))
+		r.Detail = detail(p, up, r, finalNow(up, p.Shown()))
 	}
 	return r
 }
 
-func runState(p ledger.Picture, w *view.WaitingFor) model.RunState {
-	up := p.Upgrade
+func runState(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) model.RunState {
 	switch outcome := outcomeOf(up); {
 	case outcome != "":
 		return model.RunState(outcome)
@@ -111,9 +109,8 @@ func runState(p ledger.Picture, w *view.WaitingFor) model.RunState {
 	return model.RunWorking
 }
 
-// detail shortens the stored result of the ended run in p. That of a run of hosts has a clause for each host and update.
-func detail(p ledger.Picture, r model.Run, final string) string {
-	up := p.Upgrade
+// detail shortens the stored result of an ended run. That of a run of hosts has a clause for each host and update.
+func detail(p ledger.Picture, up *model.Upgrade, r model.Run, final string) string {
 	if up.Archive.Hosts == nil {
 		return legacy.CauseIn(up, final)
 	}
@@ -124,7 +121,7 @@ func detail(p ledger.Picture, r model.Run, final string) string {
 		shown.Nodes = append(shown.Nodes, view.Node{ID: row.ID, Name: name, Step: string(row.Step), Reason: row.Reason, Host: row.Host,
 			Earlier: earlierUpdates(up, row.ID), Withdrawn: row.Withdrawn})
 	}
-	addHosts(&shown, p)
+	addHosts(&shown, p, up)
 	return view.Summarize(shown).Line()
 }
 
@@ -134,7 +131,7 @@ func pastRun(p ledger.Picture, up model.Upgrade) model.Run {
 	r.Status = pastStatus(up)
 	r.Outcome = pastOutcome(up)
 	r.State = model.RunState(cmp.Or(string(r.Outcome), r.Status))
-	r.Detail = detail(p.For(&up), r, pastFinal(up, members))
+	r.Detail = detail(p, &up, r, pastFinal(up, members))
 	r.TakenBack = takenBack(p, &up)
 	return r
 }

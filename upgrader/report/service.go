@@ -19,9 +19,8 @@ import (
 // all of its hosts.
 
 // RollbackPossible reports whether an upgrade can be rolled back now, or once it has started.
-func RollbackPossible(p ledger.Picture) bool {
-	up := p.Upgrade
-	return !up.Completed && up.NoReturn == nil && kind.Of(up).CanRevert && len(Bound(p)) == 0
+func RollbackPossible(p ledger.Picture, up *model.Upgrade) bool {
+	return !up.Completed && up.NoReturn == nil && kind.Of(up).CanRevert && len(Bound(p, up)) == 0
 }
 
 // PointOf returns the point of no return of an upgrade, or nil if it has none.
@@ -76,12 +75,12 @@ func addPasses(r *view.Run, members map[string]model.Member, up *model.Upgrade) 
 
 // currentRow returns a row with its step and reason brought up to date, because the record still has the
 // values from when a rollback ended. Rows of theseusd are returned unchanged.
-func currentRow(p ledger.Picture, row model.Progress) model.Progress {
+func currentRow(p ledger.Picture, up *model.Upgrade, row model.Progress) model.Progress {
 	switch in := p.Members[row.ID].Instance(row.Service); {
 	case in == nil:
-	case rollout.Recovered(p.Upgrade, row, in):
+	case rollout.Recovered(up, row, in):
 		row.Step, row.Reason = model.StepReverted, ""
-	case row.Step == model.StepReverting && p.Upgrade.Back == model.BackFailed && in.Image != row.Image:
+	case row.Step == model.StepReverting && up.Back == model.BackFailed && in.Image != row.Image:
 		row.Step, row.Reason = model.StepDone, "not reverted: the rollback failed before its turn"
 		if !in.Healthy {
 			row.Step = model.StepFailed
@@ -91,12 +90,12 @@ func currentRow(p ledger.Picture, row model.Progress) model.Progress {
 }
 
 // waveText names the open wave and its hosts that have not finished.
-func waveText(p ledger.Picture) string {
+func waveText(p ledger.Picture, up *model.Upgrade) string {
 	var ids []string
-	for _, t := range p.Upgrade.Turns() {
+	for _, t := range up.Turns() {
 		ids = append(ids, t.Member)
 	}
-	return fmt.Sprintf("wave %d of %s (%s)", p.Upgrade.Turn.Wave, cmp.Or(p.Upgrade.Pass, "the observers"), rollout.Names(ids, p.Members))
+	return fmt.Sprintf("wave %d of %s (%s)", up.Turn.Wave, cmp.Or(up.Pass, "the observers"), rollout.Names(ids, p.Members))
 }
 
 var (
@@ -105,8 +104,8 @@ var (
 )
 
 // pointWait describes an upgrade's wait before its point of no return.
-func pointWait(p ledger.Picture) *view.WaitingFor {
-	up := service.ShownPass(p.Upgrade)
+func pointWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
+	up := service.ShownPass(run)
 	w := &view.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
 		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {
@@ -142,15 +141,14 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 			add(prep.Member, prep.Issue(p.Members[prep.Member].Name))
 		}
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if !kind.Of(up).MovesCluster {
-			runFailures(p.For(up), add)
+			runFailures(p, up, add)
 		}
 	}
 }
 
-func runFailures(p ledger.Picture, add func(member, what string)) {
-	up := p.Upgrade
+func runFailures(p ledger.Picture, up *model.Upgrade, add func(member, what string)) {
 	checked := map[string]bool{} // a host's findings are in each of its rows
 	for _, row := range up.Members {
 		if !checked[row.ID] {
@@ -162,12 +160,12 @@ func runFailures(p ledger.Picture, add func(member, what string)) {
 		if in := p.Members[row.ID].Instance(row.Service); up.Phase == model.PhaseVerifying && in != nil && !in.Healthy {
 			add(row.ID, "the last health check waits, because "+in.Service+" is not healthy: "+in.Reason)
 		}
-		if row = currentRow(p, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
+		if row = currentRow(p, up, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
 			continue
 		}
 		text := fmt.Sprintf("%s failed there at %s: %s", runName(up), row.Since, row.Reason)
 		if in := p.Members[row.ID].Instance(row.Service); row.Step == model.StepReverted && in != nil && in.Image == row.Image && in.Healthy {
-			text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", model.VersionLabel(in.Version, in.DebVersion), afterRevert(p))
+			text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", model.VersionLabel(in.Version, in.DebVersion), afterRevert(p, up))
 		}
 		add(row.ID, text)
 	}

@@ -40,7 +40,7 @@ func serviceDataIssues(p ledger.Picture) (all []model.Finding) {
 			add(OwedText(o), remedy)
 		}
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		left := rollout.Unfinished(up, model.Contract)
 		if !up.OfServices() || !up.Completed || up.Job != "" || len(left) == 0 {
 			continue
@@ -58,7 +58,7 @@ func owedRemedy(p ledger.Picture, o model.OwedMigration) string {
 	if o.Phase == model.Offline && slices.ContainsFunc(p.Outages(), func(left model.Outage) bool { return left.BarsRollback() }) {
 		return "" // outageIssues names it
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		forward := up.Status() == "working" || up.Status() == "finished"
 		pending := !rollout.IsMigrated(up, o.Name) && !rollout.IsDeferred(up, o.Name)
 		if forward && pending && service.ContinuesOwed(up.Archive, o) && !jobFailed(p, o.Name) {
@@ -89,8 +89,8 @@ func silentAttemptText(a model.Attempt) string {
 }
 
 // attemptWait completes the wait for the job of a service's migration, which has not failed.
-func attemptWait(p ledger.Picture, w *view.WaitingFor, back []choice) {
-	j := p.Job
+func attemptWait(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor, back []choice) {
+	j := p.JobOf(up)
 	w.Options = append([]choice{spec.Wait, chooseLog(j.ID + " --follow")}, back...)
 	a := p.ServiceData.Barring(*j.OfService())
 	switch {

@@ -20,14 +20,14 @@ import (
 // This file describes the outage of a service, and the ways out of one that has failed.
 
 // outageText describes the present stage of an active outage, as the object of "waits for".
-func outageText(p ledger.Picture) string {
-	o := p.Upgrade.Outage
+func outageText(p ledger.Picture, up *model.Upgrade) string {
+	o := up.Outage
 	name, hosts := o.Package, outage.Hosts(outage.Pending(o, p.Members), p.Members)
 	switch {
-	case p.Job != nil && p.Job.Migration.Undo:
-		return fmt.Sprintf("the undo of %s, which %s; %s is down", p.Job.Action, jobText(p.Job, p.Job.Action), name)
-	case p.Job != nil:
-		return fmt.Sprintf("the offline migration %s, which %s; %s is down", p.Job.Action, jobText(p.Job, p.Job.Action), name)
+	case p.JobOf(up) != nil && p.JobOf(up).Migration.Undo:
+		return fmt.Sprintf("the undo of %s, which %s; %s is down", p.JobOf(up).Action, jobText(p.JobOf(up), p.JobOf(up).Action), name)
+	case p.JobOf(up) != nil:
+		return fmt.Sprintf("the offline migration %s, which %s; %s is down", p.JobOf(up).Action, jobText(p.JobOf(up), p.JobOf(up).Action), name)
 	case hosts == "":
 		return "the next stage of the outage of " + name
 	}
@@ -44,16 +44,16 @@ func outageText(p ledger.Picture) string {
 }
 
 // outageWait describes the wait of an upgrade whose outage is active.
-func outageWait(p ledger.Picture) *view.WaitingFor {
-	up, o := p.Upgrade, p.Upgrade.Outage
-	w := &view.WaitingFor{Subject: outageText(p), Since: o.Since, Options: []choice{spec.Wait}}
+func outageWait(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
+	o := up.Outage
+	w := &view.WaitingFor{Subject: outageText(p, up), Since: o.Since, Options: []choice{spec.Wait}}
 	var back []choice
-	if !o.Stage.Back() && !rollout.Resting(up) && RollbackPossible(p) && outage.Irreversible(up, p.Members) == "" {
-		back = []choice{chooseUndo(p)}
+	if !o.Stage.Back() && !rollout.Resting(up) && RollbackPossible(p, up) && outage.Irreversible(up, p.Members) == "" {
+		back = []choice{chooseUndo(p, up)}
 	}
-	if p.Job != nil {
-		cancel := offer("theseus jobs cancel "+p.Job.ID, "kills it; the service then stays down")
-		attemptWait(p, w, append([]choice{cancel}, back...))
+	if p.JobOf(up) != nil {
+		cancel := offer("theseus jobs cancel "+p.JobOf(up).ID, "kills it; the service then stays down")
+		attemptWait(p, up, w, append([]choice{cancel}, back...))
 		return w
 	}
 	w.Options = append(w.Options, back...)
@@ -111,12 +111,11 @@ func unstageWarning(up *model.Upgrade) string {
 }
 
 // undoRisks returns what a rollback must ignore, as far as the records show.
-func undoRisks(p ledger.Picture) []string { return outage.Risks(p.Upgrade, p.Members) }
+func undoRisks(p ledger.Picture, up *model.Upgrade) []string { return outage.Risks(up, p.Members) }
 
 // chooseUndo returns the choice of a rollback, with its cost.
-func chooseUndo(p ledger.Picture) choice {
-	up := p.Upgrade
-	if risks := undoRisks(p); len(risks) > 0 {
+func chooseUndo(p ledger.Picture, up *model.Upgrade) choice {
+	if risks := undoRisks(p, up); len(risks) > 0 {
 		return offer(outage.RollbackCommand(risks), outage.UndoWarning(up, risks))
 	}
 	if up.Outage.Converted() {
@@ -126,56 +125,54 @@ func chooseUndo(p ledger.Picture) choice {
 }
 
 // outageChoices returns the ways out of an outage that waits for an operator.
-func outageChoices(p ledger.Picture) []choice {
-	up := p.Upgrade
+func outageChoices(p ledger.Picture, up *model.Upgrade) []choice {
 	var all []choice
-	if p.Job != nil {
-		all = append(all, chooseLog(p.Job.ID))
+	if p.JobOf(up) != nil {
+		all = append(all, chooseLog(p.JobOf(up).ID))
 	}
 	all = append(all, offer(StartCommand(p.Cluster, up.Archive), "tries this package, and keeps the backup"),
 		offer(unstageCommand, "then upgrade with a corrected package that fits the new data; every instance stays as it is"))
-	if !RollbackPossible(p) {
+	if !RollbackPossible(p, up) {
 		return all
 	}
 	onlyStrays := !slices.ContainsFunc(up.Outage.Instances, func(in model.OutageInstance) bool { return in.Origin != "" })
 	if outage.Irreversible(up, p.Members) == "" && !onlyStrays {
-		all = append(all, chooseUndo(p))
-		all = append(all, chooseWithoutCopy(p)...)
+		all = append(all, chooseUndo(p, up))
+		all = append(all, chooseWithoutCopy(p, up)...)
 	}
 	if up.Outage.Converted() || onlyStrays {
-		all = append(all, chooseRestored(p))
+		all = append(all, chooseRestored(p, up))
 	}
 	return all
 }
 
 // chooseWithoutCopy returns the choice that is left after a failed copy.
-func chooseWithoutCopy(p ledger.Picture) []choice {
-	risks := undoRisks(p)
-	if p.Upgrade.Outage.Stage != model.OutageCopying || slices.Contains(risks, model.IgnoreBackup) {
+func chooseWithoutCopy(p ledger.Picture, up *model.Upgrade) []choice {
+	risks := undoRisks(p, up)
+	if up.Outage.Stage != model.OutageCopying || slices.Contains(risks, model.IgnoreBackup) {
 		return nil
 	}
 	return []choice{offer(outage.RollbackCommand(append(risks, model.IgnoreBackup)), "the undo runs even if the copy fails again")}
 }
 
-func chooseRestored(p ledger.Picture) choice {
+func chooseRestored(p ledger.Picture, up *model.Upgrade) choice {
 	from := "a backup"
-	if p.Upgrade.Outage.Unknown {
+	if up.Outage.Unknown {
 		from = "the backup of the outage that is not on record"
-	} else if backups := outage.Backups(p.Upgrade.Outage, p.Members); backups != "" {
+	} else if backups := outage.Backups(up.Outage, p.Members); backups != "" {
 		from = backups
 	}
 	return offer("theseus system upgrade rollback --ignore "+model.IgnoreData, "only after you have restored the data from "+from)
 }
 
 // RefuseUndo returns an error if a rollback would start the old version on converted data.
-func RefuseUndo(p ledger.Picture) error {
-	up := p.Upgrade
+func RefuseUndo(p ledger.Picture, up *model.Upgrade) error {
 	why := outage.Irreversible(up, p.Members)
 	if why == "" {
 		return nil
 	}
 	return model.Problemf(model.Conflict, "%s cannot be rolled back, because %s: stop the service, and use %s",
-		runName(up), why, chooseRestored(p))
+		runName(up), why, chooseRestored(p, up))
 }
 
 // RefuseRisks returns the error for a rollback that lacks the operator's consent. started is a host's reason, or "".
@@ -226,7 +223,7 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 			add(&o, "with the same or a corrected package staged, "+seeWaysOut)
 		}
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if awaitsSilentHost(up) {
 			all = append(all, model.Finding{Name: model.FindingMigrations,
 				What: "the outage of " + up.Outage.Package + " cannot end", Remedy: Obstructed(up)})

@@ -26,20 +26,20 @@ func TestEstimates_UseHistoryOfSameService(t *testing.T) {
 		t.Errorf("theseusd is expected to take %s", got)
 	}
 	up := rollingKV(model.StepWaiting, stampOf(now))
-	if got := EndOfTurns(ledger.Picture{Upgrade: up}, past, now); got != "2026-11-21T10:01:00Z" {
+	if got := EndOfTurns(ledger.Picture{Runs: []*model.Upgrade{up}}, up, past, now); got != "2026-11-21T10:01:00Z" {
 		t.Errorf("kv is expected to end at %q", got)
 	}
-	if got := EndOfTurns(ledger.Picture{Upgrade: up}, past[:2], now); got != "" {
+	if got := EndOfTurns(ledger.Picture{Runs: []*model.Upgrade{up}}, up, past[:2], now); got != "" {
 		t.Errorf("without a history of its own, kv is expected to end at %s", got)
 	}
 	up.Archive.Services[0].Rollback, up.Options.Hold = model.RollbackUntilLast, true
-	if got := EndOfTurns(ledger.Picture{Upgrade: up}, past, now); got != "" {
+	if got := EndOfTurns(ledger.Picture{Runs: []*model.Upgrade{up}}, up, past, now); got != "" {
 		t.Errorf("with a hold before its point of no return, kv is expected to end at %s", got)
 	}
 }
 
 func TestFigures_ServiceRestartNotAnOutage(t *testing.T) {
-	f := FiguresOf(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Upgrade: rollingKV(model.StepLeaving, "2026-11-21T10:00:00Z")})
+	f := FiguresOf(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Runs: []*model.Upgrade{rollingKV(model.StepLeaving, "2026-11-21T10:00:00Z")}})
 	if since, left := f.Left("n1"); left {
 		t.Errorf("theseusd is said to be out of service since %s", since)
 	}
@@ -52,7 +52,7 @@ func TestWaiting_ServiceTurn(t *testing.T) {
 	} {
 		up := rollingKV(step, "2026-11-21T10:00:00Z")
 		up.Turn, up.Archive.Services[0].Timeout = &model.Turn{Member: "n1", Claimed: true}, 5*time.Minute
-		if got := Waiting(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Upgrade: up}).What; got != want {
+		if got := Waiting(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Runs: []*model.Upgrade{up}}, up).What; got != want {
 			t.Errorf("%s waits for %q, want %q", step, got, want)
 		}
 	}
@@ -82,8 +82,8 @@ func TestStatus_AfterFailedRollback(t *testing.T) {
 	} {
 		up := rollingKV(c.step, "2026-11-21T10:00:00Z")
 		up.Phase, up.Back, up.Members[0].Reason, c.in.Service = model.PhaseFailed, model.BackFailed, c.reason, "kv"
-		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1", Services: []model.Instance{c.in}}}, Upgrade: up}
-		if n, issues := nodes(p)[0], Issues(p); n.Step != string(c.wantStep) || n.Reason != c.wantReason || len(issues) != c.issues {
+		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1", Services: []model.Instance{c.in}}}, Runs: []*model.Upgrade{up}}
+		if n, issues := nodes(p, p.Default())[0], Issues(p, p.Default()); n.Step != string(c.wantStep) || n.Reason != c.wantReason || len(issues) != c.issues {
 			t.Errorf("%s: step %s, reason %q, issues %q", c.name, n.Step, n.Reason, issues)
 		}
 	}

@@ -26,10 +26,10 @@ func SoaksUntil(up *model.Upgrade) string {
 }
 
 // soakWait describes the wait of a soaking upgrade.
-func soakWait(p ledger.Picture) *view.WaitingFor {
-	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	back, then := "until then it can be rolled back to "+service.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
-	if why := cmp.Or(BoundText(p), outage.Irreversible(p.Upgrade, p.Members)); why != "" {
+func soakWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
+	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
+	back, then := "until then it can be rolled back to "+service.Origin(run), "it completes, and cannot be rolled back any more"
+	if why := cmp.Or(BoundText(p, run), outage.Irreversible(run, p.Members)); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}
 	return &view.WaitingFor{

@@ -15,8 +15,7 @@ import (
 
 // addStartHolds adds the blackouts and the alerts that would refuse the start which w offers. The offered command
 // then has the flags that it needs.
-func addStartHolds(p ledger.Picture, w *view.WaitingFor) {
-	up := p.Upgrade
+func addStartHolds(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) {
 	start := kind.Command(up, "start")
 	i := slices.IndexFunc(w.Options, func(c choice) bool { return strings.HasPrefix(c.Command, start) })
 	if i < 0 {
@@ -26,7 +25,7 @@ func addStartHolds(p ledger.Picture, w *view.WaitingFor) {
 	if kind.Of(up).HasPackage {
 		options = model.Options{Exclude: up.Options.Exclude}
 	}
-	holds := p.HoldsOnStart(options, time.Now())
+	holds := p.HoldsOnStart(up, options, time.Now())
 	if len(holds) == 0 {
 		return
 	}
@@ -41,13 +40,13 @@ func addStartHolds(p ledger.Picture, w *view.WaitingFor) {
 }
 
 // addScheduleHolds adds the blackouts that will hold the first turn of a scheduled start. Alerts may end before it.
-func addScheduleHolds(p ledger.Picture, w *view.WaitingFor) {
-	s := p.Upgrade.Schedule
+func addScheduleHolds(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) {
+	s := up.Schedule
 	_, at, err := rollout.HourOf(s, time.Now())
 	if err != nil {
 		return // the leader reports a schedule that it cannot read
 	}
-	for _, h := range p.HoldsOnStart(s.Options, at) {
+	for _, h := range p.HoldsOnStart(up, s.Options, at) {
 		if h.Cause == model.WaitBlackout {
 			w.Subject += andFor + holdText(p, h)
 		}

@@ -52,7 +52,7 @@ func TestProfile_FormatsDurations(t *testing.T) {
 	up.Options.Soak, up.Options.Stall = time.Hour, time.Hour
 	up.Schedule = &model.Schedule{By: "admin", Options: up.Options}
 	up.Impact = []model.Impact{{Member: "n1", Probes: model.Probes{Sent: 1, Out: time.Minute}, Series: []model.Moment{{Probes: model.Probes{Sent: 1, Stall: time.Minute}}}}}
-	for _, shown := range []any{Profile(ledger.Picture{Upgrade: up, Members: sample.Members()}), detailOf(*up, nil)} {
+	for _, shown := range []any{Profile(ledger.Picture{Runs: []*model.Upgrade{up}, Members: sample.Members()}, up), detailOf(*up, nil)} {
 		raw, err := json.Marshal(shown)
 		if err != nil {
 			t.Fatal(err)

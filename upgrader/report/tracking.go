@@ -18,22 +18,21 @@ import (
 
 // Profile renders the upgrade record as the tracking profile: the profile from which users and Digital
 // Rebar's clients read an upgrade's state.
-func Profile(p ledger.Picture) model.Profile { return View(p).Profile() }
+func Profile(p ledger.Picture, up *model.Upgrade) model.Profile { return View(p, up).Profile() }
 
 // View returns the params of the tracking profile. control.Status adds those that need more than the records.
-func View(p ledger.Picture) view.Run {
-	r := recordedView(p)
-	r.Issues = Issues(p)
-	r.NeedsOperator = NeedsPerson(p)
-	r.RollbackPossible = RollbackPossible(p)
-	addCourse(&r, p)
+func View(p ledger.Picture, up *model.Upgrade) view.Run {
+	r := recordedView(p, up)
+	r.Issues = Issues(p, up)
+	r.NeedsOperator = NeedsPerson(p, up)
+	r.RollbackPossible = RollbackPossible(p, up)
+	addCourse(&r, p, up)
 	r.Health = healthOf(p, r.AllCauses())
 	return r
 }
 
 // recordedView returns those params that a run of the history has too.
-func recordedView(p ledger.Picture) view.Run {
-	up := p.Upgrade
+func recordedView(p ledger.Picture, up *model.Upgrade) view.Run {
 	r := view.Run{
 		ID:         up.ID,
 		Kind:       kind.Of(up).ID,
@@ -45,7 +44,7 @@ func recordedView(p ledger.Picture) view.Run {
 		Outcome:    outcomeOf(up),
 		Completed:  up.Completed,
 		Progress:   Percent(up),
-		Nodes:      nodes(p),
+		Nodes:      nodes(p, up),
 		Transcript: append([]string{}, up.Transcript...),
 		HandOvers:  handOversOf(up),
 		Staged:     up.Staged,
@@ -54,44 +53,42 @@ func recordedView(p ledger.Picture) view.Run {
 		Restart:    up.Archive.Restart,
 		Hosts:      up.Archive.Hosts,
 	}
-	addResult(&r, p)
-	addRequests(&r, p)
+	addResult(&r, p, up)
+	addRequests(&r, p, up)
 	if kind.Of(up).HasPasses {
 		addPasses(&r, p.Members, up)
 	}
 	if r.Hosts != nil {
-		addHosts(&r, p)
+		addHosts(&r, p, up)
 	}
 	return r
 }
 
 // addCourse adds the upgrade's present state, and what it waits for.
-func addCourse(r *view.Run, p ledger.Picture) {
-	up := p.Upgrade
+func addCourse(r *view.Run, p ledger.Picture, up *model.Upgrade) {
 	if r.Ended() {
 		r.FinalState = finalNow(up, p.Shown())
 	}
 	switch up.Phase {
 	case model.PhaseRolling:
-		r.WorkingNode, r.WorkingState = working(p, "")
+		r.WorkingNode, r.WorkingState = working(p, up, "")
 	case model.PhaseReverting:
-		r.WorkingNode, r.WorkingState = working(p, rollbackText(service.ShownPass(up)))
-		_, r.RollbackStep = working(p, "")
+		r.WorkingNode, r.WorkingState = working(p, up, rollbackText(service.ShownPass(up)))
+		_, r.RollbackStep = working(p, up, "")
 	}
 	r.RollbackWarning = rollbackWarning(up)
-	r.WaitingFor = Waiting(p)
-	r.Causes = causesOf(p)
+	r.WaitingFor = Waiting(p, up)
+	r.Causes = causesOf(p, up)
 }
 
 // addResult adds what the upgrade has done.
-func addResult(r *view.Run, p ledger.Picture) {
-	up := p.Upgrade
+func addResult(r *view.Run, p ledger.Picture, up *model.Upgrade) {
 	if up.Runs > 0 {
 		r.Started = up.Started
 		r.Runs = up.Runs
 	}
 	if up.Proof != nil {
-		r.Proof = proofOf(p)
+		r.Proof = proofOf(p, up)
 	}
 	if migrationHasBegun(up) {
 		r.DataAfterRollback = dataAfterRollback(up)
@@ -104,8 +101,7 @@ func addResult(r *view.Run, p ledger.Picture) {
 }
 
 // addRequests adds what operators have requested.
-func addRequests(r *view.Run, p ledger.Picture) {
-	up := p.Upgrade
+func addRequests(r *view.Run, p ledger.Picture, up *model.Upgrade) {
 	r.AskedBy = askedBy(up)
 	r.Paused = up.Paused
 	r.RollBack = rollbackOf(up)
@@ -126,8 +122,7 @@ func addRequests(r *view.Run, p ledger.Picture) {
 }
 
 // addHosts adds the details of a patch, an undo or a reboot.
-func addHosts(r *view.Run, p ledger.Picture) {
-	up := p.Upgrade
+func addHosts(r *view.Run, p ledger.Picture, up *model.Upgrade) {
 	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
 		r.Superseded = up.Bake.Superseded
 	}
@@ -157,8 +152,8 @@ func rollbackOf(up *model.Upgrade) string {
 	return up.Back
 }
 
-func proofOf(p ledger.Picture) *view.Proof {
-	made := p.Upgrade.Proof
+func proofOf(p ledger.Picture, up *model.Upgrade) *view.Proof {
+	made := up.Proof
 	return &view.Proof{Node: p.Members[made.Member].Name, At: made.At, WayBack: len(made.Findings) == 0,
 		Findings: append([]string{}, made.Findings...)}
 }
@@ -194,15 +189,15 @@ func handOversOf(up *model.Upgrade) (all []view.HandOver) {
 	return all
 }
 
-func nodes(p ledger.Picture) []view.Node {
-	up := service.ShownPass(p.Upgrade)
+func nodes(p ledger.Picture, run *model.Upgrade) []view.Node {
+	up := service.ShownPass(run)
 	impacts := impactsOf(up)
 	steps := stepsOf(up)
 	all := []view.Node{}
 	for _, row := range up.Members {
 		m := p.Shown()[row.ID]
 		unit := kind.UnitOf(up, row, m)
-		row = currentRow(p, row)
+		row = currentRow(p, run, row)
 		all = append(all, view.Node{
 			ID: row.ID, Name: m.Name, API: m.API, Service: row.Service, First: slices.Contains(up.Options.First, row.ID),
 			Version: unit.Version, DebVersion: unit.DebVersion, Image: unit.Image,

@@ -60,7 +60,7 @@ func TestTrackingProfile(t *testing.T) {
 				m.Version, m.Image, m.Issues = "1.1.7", "sha256:other", []string{"the file at its path is not what runs"}
 				members["n3"] = m
 			}
-			got, err := json.MarshalIndent(Profile(ledger.Picture{Upgrade: u, Members: members, Cluster: model.Cluster{Level: 1}}), "", "  ")
+			got, err := json.MarshalIndent(Profile(ledger.Picture{Runs: []*model.Upgrade{u}, Members: members, Cluster: model.Cluster{Level: 1}}, u), "", "  ")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,9 +17,9 @@ func TestFailedWait_UndoneInBake(t *testing.T) {
 		{ID: "a", Step: model.StepFailed, Host: work, Reason: "during the bake: kv 2 was undone by `theseus host undo`", Withdrawn: true},
 		{ID: "b", Step: model.StepDone, Host: work},
 	}
-	p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{"a": {ID: "a", Name: "n1"}, "b": {ID: "b", Name: "n2"}}}
+	p := ledger.Picture{Runs: []*model.Upgrade{up}, Members: map[string]model.Member{"a": {ID: "a", Name: "n1"}, "b": {ID: "b", Name: "n2"}}}
 	var got []string
-	for _, choice := range Waiting(p).Choices {
+	for _, choice := range Waiting(p, p.Default()).Choices {
 		command, _, _ := strings.Cut(choice, ":")
 		got = append(got, command)
 	}

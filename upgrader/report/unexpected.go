@@ -12,14 +12,14 @@ import (
 // Unexpected returns an issue if a member runs a build that the upgrade on record did not install, with the
 // build's origin if that is known.
 func Unexpected(p ledger.Picture, m model.Member) []string {
-	p = p.Daemon()
+	own := p.OwnOrRelease()
 	var row *model.Progress
-	if p.Upgrade != nil {
-		row = p.Upgrade.Member(m.ID)
-		if p.Upgrade.Archive.MislabelledOn(m) {
-			return []string{rollout.Mislabel(m, p.Upgrade.Archive)}
+	if own != nil {
+		row = own.Member(m.ID)
+		if own.Archive.MislabelledOn(m) {
+			return []string{rollout.Mislabel(m, own.Archive)}
 		}
-		if m.Image == p.Upgrade.Archive.Images[m.Platform] || row != nil && m.Image == row.Image && !rollout.Finished(*row) {
+		if m.Image == own.Archive.Images[m.Platform] || row != nil && m.Image == row.Image && !rollout.Finished(*row) {
 			return nil
 		}
 	}
@@ -48,7 +48,7 @@ func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 	if p.RolledBack(m) {
 		m.Version, _ = p.Origin(m) // use the member's original version, so as not to advise upgrading the others to a rolled-back build
 	}
-	if up := p.Upgrade; up != nil {
+	if up := p.OwnOrRelease(); up != nil {
 		if !release.Older(up.Archive.Version, version) {
 			version = up.Archive.Version
 		}
@@ -58,7 +58,7 @@ func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 		if up.Phase != model.PhaseFinished && !release.Older(version, m.Version) {
 			return fmt.Sprintf("`%s` upgrades every member to %s", StartCommand(p.Cluster, up.Archive), version)
 		}
-		first = beforeNext(p, m)
+		first = beforeNext(p, up, m)
 	}
 	if release.Older(version, m.Version) {
 		version = m.Version
@@ -67,11 +67,11 @@ func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 }
 
 // beforeNext returns the steps that clear the upgrade on record before another one can start, or "".
-func beforeNext(p ledger.Picture, m model.Member) (first string) {
-	if p.Upgrade.Phase == model.PhaseFinished && !p.Upgrade.Completed {
+func beforeNext(p ledger.Picture, up *model.Upgrade, m model.Member) (first string) {
+	if up.Phase == model.PhaseFinished && !up.Completed {
 		first = fmt.Sprintf("complete the upgrade without it: `theseus system upgrade complete --without %s`; ", m.Name)
 	}
-	if p.Upgrade != p.Release {
+	if up != p.Release {
 		first += "delete the record of the upgrade: `theseus system upgrade unstage`; "
 	}
 	return first

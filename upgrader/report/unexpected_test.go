@@ -38,7 +38,7 @@ func TestUnexpectedBinary_OriginIsExplained(t *testing.T) {
 		"joined after an earlier release":          {by(model.Upgrade{Phase: model.PhaseFinished, Archive: old}), nil, "it joined with that version, or its binary was replaced"},
 		"replaced by hand":                         {by(model.Upgrade{Phase: model.PhaseFinished, Archive: old}, went), nil, "its binary was replaced outside of the upgrade"},
 	} {
-		got := strings.Join(Unexpected(ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Upgrade: c.on, Past: c.summary}, member), "\n")
+		got := strings.Join(Unexpected(ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Runs: sample.Runs(c.on), Past: c.summary}, member), "\n")
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: %q", name, got)
 		}
@@ -50,7 +50,7 @@ func TestUnexpectedBinary_OriginIsExplained(t *testing.T) {
 func TestRemedy_ForceAfterFailure(t *testing.T) {
 	failed := sample.FailedWith(model.StepReverted)
 	for name, up := range map[string]*model.Upgrade{"on record": failed, "unstaged": nil} {
-		p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: sample.Upgraded("n1"), Upgrade: up}
+		p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: sample.Upgraded("n1"), Runs: []*model.Upgrade{up}}
 		before := RemedyUnexpected(p, p.Members["n1"])
 		p.Cluster.Failed = map[string]string{sample.NewImage: "it died three times"}
 		after := RemedyUnexpected(p, p.Members["n1"])

@@ -19,8 +19,8 @@ import (
 // This file describes what an upgrade waits for. Every wait must have a description.
 
 // working returns the API address and the state of the member that has the turn. whole precedes the steps of a rollback.
-func working(p ledger.Picture, whole string) (api, state string) {
-	up := service.ShownPass(p.Upgrade)
+func working(p ledger.Picture, run *model.Upgrade, whole string) (api, state string) {
+	up := service.ShownPass(run)
 	row := rollout.TurnOf(up)
 	if p.NoLeader != "" {
 		return "", whole + p.NoLeader
@@ -28,7 +28,7 @@ func working(p ledger.Picture, whole string) (api, state string) {
 	why := Obstructed(up)
 	switch {
 	case up.Outage.Active():
-		return "", "waits for " + outageText(p)
+		return "", "waits for " + outageText(p, run)
 	case spec.Baking(up) && spec.AwaitsApproval(up):
 		return "", strings.TrimSuffix("the bake has passed, and the other hosts wait for an approval; "+why, "; ")
 	case spec.Baking(up) && up.Bake != nil && up.Bake.Passed >= spec.BakeTime(up.Options):
@@ -36,9 +36,9 @@ func working(p ledger.Picture, whole string) (api, state string) {
 	case spec.Baking(up):
 		return "", strings.TrimSuffix("the first hosts bake; "+why, "; ")
 	case kind.Dispatched(up) && row != nil:
-		return p.Members[row.ID].API, strings.TrimSuffix(turnsText(p)+"; "+Obstacle(p), "; ")
-	case row == nil && up.Options.Beside() && Obstacle(p) != "":
-		return "", Obstacle(p)
+		return p.Members[row.ID].API, strings.TrimSuffix(turnsText(p, run)+"; "+Obstacle(p, run), "; ")
+	case row == nil && up.Options.Beside() && Obstacle(p, run) != "":
+		return "", Obstacle(p, run)
 	case row == nil && why != "":
 		return "", whole + why
 	case rollout.HeldAtPoint(up):
@@ -48,7 +48,7 @@ func working(p ledger.Picture, whole string) (api, state string) {
 	case why != "":
 		return p.Members[row.ID].API, whole + why
 	case len(up.MoreTurns) > 0:
-		return p.Members[row.ID].API, whole + waveText(p)
+		return p.Members[row.ID].API, whole + waveText(p, run)
 	}
 	m := p.Members[row.ID]
 	what := kind.Of(up).Step(up, *row, kind.UnitOf(up, *row, m))
@@ -57,8 +57,8 @@ func working(p ledger.Picture, whole string) (api, state string) {
 
 // Waiting describes an upgrade's current wait and the operator's choices. It returns nil if nothing is left
 // to wait for.
-func Waiting(p ledger.Picture) *view.WaitingFor {
-	w := waitOf(p)
+func Waiting(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
+	w := waitOf(p, up)
 	if w != nil {
 		w.Render()
 	}
@@ -66,8 +66,8 @@ func Waiting(p ledger.Picture) *view.WaitingFor {
 }
 
 // waitOf returns the parts of the current wait, or nil.
-func waitOf(p ledger.Picture) *view.WaitingFor {
-	up, choose := p.Upgrade, kind.ChoicesOf(p.Upgrade)
+func waitOf(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
+	choose := kind.ChoicesOf(up)
 	var w *view.WaitingFor
 	switch up.Phase {
 	case model.PhaseStaged:
@@ -77,20 +77,20 @@ func waitOf(p ledger.Picture) *view.WaitingFor {
 			w.Options[0] = chooseForce
 		}
 		if rollout.OnlyMigrates(up) {
-			w = missedMigrationsWait(p)
+			w = missedMigrationsWait(p, up)
 		}
 	case model.PhaseFailed:
-		w = failedWait(p)
+		w = failedWait(p, up)
 	case model.PhaseFinished:
-		w = finishedWait(p)
+		w = finishedWait(p, up)
 	default:
-		w = runWait(p)
+		w = runWait(p, up)
 	}
 	if w == nil {
 		return nil
 	}
 	if !rollout.UnderWay(up) && up.Phase != model.PhaseFinished && up.Outage.BarsRollback() {
-		w.Options = outageChoices(p)
+		w.Options = outageChoices(p, up)
 	}
 	if p.NoLeader != "" { // without a leader, no request works and no wait times out
 		return &view.WaitingFor{Subject: "a leader", Why: p.NoLeader, Options: []choice{
@@ -100,21 +100,21 @@ func waitOf(p ledger.Picture) *view.WaitingFor {
 	if up.Schedule != nil {
 		w.Await("", rollout.ScheduleText(up.Schedule, time.Now()))
 		w.Options = []choice{spec.Wait, offer("theseus system upgrade cancel", "the package stays staged"), chooseUnstage}
-		addScheduleHolds(p, w)
+		addScheduleHolds(p, up, w)
 	}
-	addStartHolds(p, w)
-	w.Why = Obstacle(p)
+	addStartHolds(p, up, w)
+	w.Why = Obstacle(p, up)
 	switch {
 	case up.Outage.Active():
-		return outageWait(p)
+		return outageWait(p, up)
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
-		return undoWait(p)
+		return undoWait(p, up)
 	case up.Stop:
 		w.Await("", "the current step to end, then the "+Noun(up)+" is deleted (stop was requested); now: "+w.Whom("the operator"))
-		w.Options = append([]choice{spec.Wait}, giveUpChoices(p)...)
-	case up.Paused == nil && wayBackCauses(p) != nil: // the run's package lists are frozen, so a restored old version does not count
+		w.Options = append([]choice{spec.Wait}, giveUpChoices(p, up)...)
+	case up.Paused == nil && wayBackCauses(p, up) != nil: // the run's package lists are frozen, so a restored old version does not count
 		accept := offer(kind.Command(up, "resume")+" --ignore "+model.IgnoreUndo, "go on without that way back, on all hosts")
-		w.Options = append([]choice{accept, choose.Stop}, overdueChoices(p)...)
+		w.Options = append([]choice{accept, choose.Stop}, overdueChoices(p, up)...)
 	case up.Rollback != "":
 		w.Await("", "the current step to end, then every member is reverted (asked by "+up.Rollback+"); now: "+w.Whom("the operator"))
 		w.Options = []choice{spec.Wait, choose.Stop}
@@ -122,32 +122,32 @@ func waitOf(p ledger.Picture) *view.WaitingFor {
 			w.Options = w.Options[:1]
 		}
 	}
-	if !RollbackPossible(p) || RefuseUndo(p) != nil {
+	if !RollbackPossible(p, up) || RefuseUndo(p, up) != nil {
 		w.Options = slices.DeleteFunc(w.Options, func(c choice) bool { return c == choose.Rollback })
 	}
 	if i := slices.Index(w.Options, choose.Rollback); i >= 0 {
-		w.Options[i] = chooseUndo(p)
+		w.Options[i] = chooseUndo(p, up)
 	}
 	return w
 }
 
 // runWait describes the wait of a running upgrade.
-func runWait(p ledger.Picture) *view.WaitingFor {
-	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+func runWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
+	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
 	w := &view.WaitingFor{Since: waitBegan(up),
 		Options: []choice{spec.Wait, offer(kind.Command(up, "pause"), choosePause.Effect), choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
-		w.Subject = checkingWait(p)
+		w.Subject = checkingWait(p, run)
 	case model.PhaseMigrating:
-		migrationWait(p, w)
+		migrationWait(p, run, w)
 	case model.PhaseVerifying:
-		w.Subject = verifyingWait(p)
+		w.Subject = verifyingWait(p, run)
 	case model.PhaseReverting:
-		w.Subject = rollingWait(p)
+		w.Subject = rollingWait(p, run)
 		w.Options = append([]choice{spec.Wait, choosePause}, stopRollbackChoices(up)...)
 	default:
-		w.Subject = rollingWait(p)
+		w.Subject = rollingWait(p, run)
 	}
 	row := rollout.TurnOf(up)
 	resume := offer(kind.Command(up, "resume"), "")
@@ -161,41 +161,40 @@ func runWait(p ledger.Picture) *view.WaitingFor {
 		w.Options = append([]choice{resume}, rest...)
 		return w
 	}
-	if p.Held(p.Upgrade, time.Now()) && up.Bake.Waits() == nil {
-		return heldWait(p, w)
+	if p.Held(run, time.Now()) && up.Bake.Waits() == nil {
+		return heldWait(p, run, w)
 	}
 	if spec.Baking(up) {
-		return addFurtherWaits(p, bakeWait(p, w))
+		return addFurtherWaits(p, run, bakeWait(p, run, w))
 	}
 	if rollout.HeldAtPoint(up) {
-		return pointWait(p)
+		return pointWait(p, run)
 	}
 	if up.Paused != nil {
 		w.Subject += "; then it pauses, asked by " + up.Paused.By
 		w.Options = append([]choice{spec.Wait, resume}, rest...)
 	}
 	if up.Phase == model.PhaseChecking && up.Job != "" {
-		migrationWait(p, w)
+		migrationWait(p, run, w)
 		return w
 	}
 	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || rollout.InWindow(up.Options, time.Now())) {
-		if justReleased(p, w.Since) {
+		if justReleased(p, run, w.Since) {
 			w.Since = stampOf(time.Now())
 		}
-		w.Until, w.Then = until(p, row, w.Since)
+		w.Until, w.Then = until(p, run, row, w.Since)
 		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
 	if rollout.HoldsHost(up) && up.Wait.Unanswered && Obstructed(up) != "" {
 		w.Options = []choice{spec.Advise("bring the host back: the run then continues automatically")}
 	}
-	w.Options = append(w.Options, giveUpChoices(p)...)
+	w.Options = append(w.Options, giveUpChoices(p, run)...)
 	return w
 }
 
 // checkingWait describes the wait in the checking phase: for every trial run, then for the backup.
-func checkingWait(p ledger.Picture) string {
-	up := p.Upgrade
-	if names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs }); names != "" {
+func checkingWait(p ledger.Picture, up *model.Upgrade) string {
+	if names := pending(p, up, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs }); names != "" {
 		return kind.Of(up).Check + " on " + names + atMost(up)
 	}
 	if !rollout.DataChecked(up) && !rollout.NeedsBackup(up) {
@@ -210,8 +209,8 @@ func checkingWait(p ledger.Picture) string {
 	return "the leader to continue: " + kind.Of(up).Checks + " have finished"
 }
 
-func verifyingWait(p ledger.Picture) string {
-	return kind.Of(p.Upgrade).Verification(pending(p, func(r model.Progress) bool { return rollout.Included(r) && !r.Verified }), atMost(p.Upgrade))
+func verifyingWait(p ledger.Picture, up *model.Upgrade) string {
+	return kind.Of(up).Verification(pending(p, up, func(r model.Progress) bool { return rollout.Included(r) && !r.Verified }), atMost(up))
 }
 
 func atMost(up *model.Upgrade) string {
@@ -220,10 +219,9 @@ func atMost(up *model.Upgrade) string {
 
 // until returns the latest end of the current wait, and what happens then. It is only for display: the actual
 // timeout follows the leader's own measurement.
-func until(p ledger.Picture, row *model.Progress, since string) (at, then string) {
-	up := p.Upgrade
+func until(p ledger.Picture, up *model.Upgrade, row *model.Progress, since string) (at, then string) {
 	began := timetext.Stored(since)
-	if began.IsZero() || yields(p) != "" || kind.Dispatched(up) && row != nil {
+	if began.IsZero() || yields(p, up) != "" || kind.Dispatched(up) && row != nil {
 		return "", ""
 	}
 	if onProbation(up, row) {
@@ -237,7 +235,7 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 		return "", ""
 	case up.Phase == model.PhaseReverting:
 		then = "the rollback fails if it is still waiting"
-	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && RollbackPossible(p):
+	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && RollbackPossible(p, up):
 		then = "every member is reverted if the upgrade is still waiting"
 	default:
 		then = "the " + Noun(up) + " fails if it is still waiting; it can be started again"
@@ -261,8 +259,8 @@ func settledStep(t *model.Turn) model.Step {
 func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // failedWait describes the wait of a failed upgrade.
-func failedWait(p ledger.Picture) *view.WaitingFor {
-	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+func failedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
+	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
 	w := &view.WaitingFor{For: view.Operator, Since: up.Since, Options: []choice{chooseStart}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
 		w.For = view.Nobody
@@ -277,52 +275,52 @@ func failedWait(p ledger.Picture) *view.WaitingFor {
 	if p.Cluster.FailedBefore(up.Archive) != "" {
 		w.Options = []choice{chooseForce}
 	}
-	if resync := resyncChoice(p); resync != "" {
+	if resync := resyncChoice(p, run); resync != "" {
 		w.Options = []choice{spec.Advise(resync)}
-	} else if up.Back != model.BackDone && RanTarget(p) {
+	} else if up.Back != model.BackDone && RanTarget(p, run) {
 		w.Options = append(w.Options, choose.Rollback)
 	}
 	w.Options = slices.Concat(first, w.Options, []choice{choose.Discard})
 	if row := rollout.TurnOf(up); row != nil {
-		w.Await("", rollingWait(p))
+		w.Await("", rollingWait(p, run))
 		w.Since = waitBegan(up)
-	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
+	} else if names := pending(p, run, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
 		w.Await("", names+" to be reverted, when every other member is up")
 	}
 	return w
 }
 
 // RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.
-func RanTarget(p ledger.Picture) bool {
-	return slices.ContainsFunc(p.Upgrade.Members, func(r model.Progress) bool {
+func RanTarget(p ledger.Picture, up *model.Upgrade) bool {
+	return slices.ContainsFunc(up.Members, func(r model.Progress) bool {
 		m := p.Members[r.ID]
-		u := kind.UnitOf(p.Upgrade, r, m)
-		return !u.Released && u.Image != r.Image && (!kind.Of(p.Upgrade).MovesCluster || u.Image == u.Target || p.Above(m))
+		u := kind.UnitOf(up, r, m)
+		return !u.Released && u.Image != r.Image && (!kind.Of(up).MovesCluster || u.Image == u.Target || p.Above(m))
 	})
 }
 
 // finishedWait describes the wait of a finished upgrade. It returns nil once the upgrade is completed and has
 // no job.
-func finishedWait(p ledger.Picture) *view.WaitingFor {
-	up, choose := service.ShownPass(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	late := BehindTarget(p)
+func finishedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
+	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
+	late := BehindTarget(p, run)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
 	case up.Completed && up.Job != "":
 		w := &view.WaitingFor{Since: up.Since, Options: []choice{spec.Wait}}
-		migrationWait(p, w)
+		migrationWait(p, run, w)
 		return w
 	case up.Completed:
 		return nil
 	case up.Finalizing():
-		return &view.WaitingFor{Subject: "the finalize command of " + service.Unfinalized(p.Upgrade) + ", before completion",
+		return &view.WaitingFor{Subject: "the finalize command of " + service.Unfinalized(run) + ", before completion",
 			Since: up.Since, Confirming: true, Options: []choice{spec.Wait}}
 	case up.Paused != nil && len(data) > 0:
-		return &view.WaitingFor{For: view.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, data),
+		return &view.WaitingFor{For: view.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, run, data),
 			Since: up.Paused.Since, Options: []choice{chooseResume, choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
 		w := &view.WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
-		migrationWait(p, w)
+		migrationWait(p, run, w)
 		return w
 	case late == "" && up.Options.Mode == model.ModeBackground:
 		return &view.WaitingFor{For: view.Operator, Subject: "the data is migrated, and the upgrade can be completed",
@@ -335,7 +333,7 @@ func finishedWait(p ledger.Picture) *view.WaitingFor {
 			Options: []choice{choose.Complete, choose.Rollback}}
 	}
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
-		return soakWait(p)
+		return soakWait(p, run)
 	}
 	without := offer("theseus system upgrade complete --without NAME", "it cannot be rolled back any more")
 	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
@@ -348,13 +346,13 @@ func finishedWait(p ledger.Picture) *view.WaitingFor {
 	}
 	what := late + " on " + up.Archive.Version
 	if late == "" && up.Turn != nil {
-		what = rollingWait(p)
+		what = rollingWait(p, run)
 	}
 	if rollout.Soaking(up) {
 		what += "; and the end of the soak, at " + SoaksUntil(up)
 	}
 	w := &view.WaitingFor{Subject: "completion: " + what, Since: up.Since,
-		Options: append(catchUpChoices(p), offer("theseus system ha remove NAME", ""))}
+		Options: append(catchUpChoices(p, run), offer("theseus system ha remove NAME", ""))}
 	if len(data) == 0 { // completing without a member is impossible while migrations are pending
 		without.Effect += ", and the member is upgraded as soon as it is up"
 		w.Options = append(w.Options, without)
@@ -363,8 +361,8 @@ func finishedWait(p ledger.Picture) *view.WaitingFor {
 	return w
 }
 
-func rollingWait(p ledger.Picture) string {
-	up := service.ShownPass(p.Upgrade)
+func rollingWait(p ledger.Picture, run *model.Upgrade) string {
+	up := service.ShownPass(run)
 	row, limit := rollout.TurnOf(up), service.MaxUnavailable(up, up.Pass)
 	switch {
 	case rollout.Proving(up) != "":
@@ -376,7 +374,7 @@ func rollingWait(p ledger.Picture) string {
 	case kind.Dispatched(up) && row == nil:
 		return "a host that its groups can spare"
 	case kind.Dispatched(up) && len(up.MoreTurns) > 0:
-		return fmt.Sprintf("%d hosts to end their turns: %s", len(up.Turns()), turnsText(p))
+		return fmt.Sprintf("%d hosts to end their turns: %s", len(up.Turns()), turnsText(p, run))
 	case row == nil && Obstructed(up) != "":
 		return "the next member to get the turn"
 	case row == nil && limit > 1 && kind.Of(up).HasPasses:
@@ -384,14 +382,14 @@ func rollingWait(p ledger.Picture) string {
 	case row == nil:
 		return kind.Of(up).NextTurn(up)
 	case len(up.MoreTurns) > 0:
-		return waveText(p) + " to end"
+		return waveText(p, run) + " to end"
 	}
 	return kind.Of(up).Turn(up, *row, p.Members[row.ID].Name)
 }
 
-func pending(p ledger.Picture, is func(model.Progress) bool) string {
+func pending(p ledger.Picture, up *model.Upgrade, is func(model.Progress) bool) string {
 	var names []string
-	for _, row := range service.ShownPass(p.Upgrade).Members {
+	for _, row := range service.ShownPass(up).Members {
 		if is(row) {
 			names = append(names, p.Members[row.ID].Name)
 		}

@@ -69,7 +69,7 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.u.Since = "2026-11-21T10:00:00Z"
-			p := ledger.Picture{Upgrade: c.u, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0"}}
+			p := ledger.Picture{Runs: sample.Runs(c.u), Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0"}}
 			for i, row := range c.u.Members {
 				c.u.Members[i].Since, c.u.Members[i].From = c.u.Since, "1.0.0"
 				if rollout.Finished(row) {
@@ -79,7 +79,7 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 			if c.bad {
 				p.Cluster.Failed = map[string]string{"d": "died three times"}
 			}
-			w := Waiting(p)
+			w := Waiting(p, p.Default())
 			if c.what == "" {
 				if w != nil {
 					t.Errorf("waits for %+v", w)
@@ -97,12 +97,12 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 func TestWaiting_NoLeader(t *testing.T) {
 	const why = "there is no leader: n2 does not answer, n3 does not answer"
 	for _, u := range []*model.Upgrade{sample.Rollout(), sample.Turn(sample.Rollout(), "n2", model.StepLeaving), sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase = model.PhaseStaged })} {
-		p := ledger.Picture{Upgrade: u, Members: sample.Members(), NoLeader: why}
-		w := Waiting(p)
+		p := ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members(), NoLeader: why}
+		w := Waiting(p, p.Default())
 		if w.Why != why || w.Until != "" || slices.Contains(w.Options, choosePause) || slices.Contains(w.Options, chooseBack) {
 			t.Errorf("phase %s: %+v", u.Phase, w)
 		}
-		if _, state := working(p, ""); u.Phase == model.PhaseRolling && state != why {
+		if _, state := working(p, p.Default(), ""); u.Phase == model.PhaseRolling && state != why {
 			t.Errorf("working state %q", state)
 		}
 	}
@@ -113,7 +113,7 @@ func TestWaiting_StartDerivedFromRecordedDuration(t *testing.T) {
 	u := sample.Rollout()
 	u.Since = "2026-11-21T08:00:00Z"
 	u.Wait = model.Wait{For: rollout.WaitKey(u, true), Passed: 5 * time.Minute, At: "2026-11-21T10:05:00Z"}
-	if w := Waiting(ledger.Picture{Upgrade: u, Members: sample.Members()}); w.Since != "2026-11-21T10:00:00Z" || w.Until != "2026-11-21T11:00:00Z" {
+	if w := Waiting(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}, u); w.Since != "2026-11-21T10:00:00Z" || w.Until != "2026-11-21T11:00:00Z" {
 		t.Errorf("since %s until %s", w.Since, w.Until)
 	}
 }
@@ -123,7 +123,7 @@ func TestWaiting_UnrecordedWaitStartsAtLastStep(t *testing.T) {
 	u := sample.Went(sample.Rollout(), "n2")
 	u.Since, u.Member("n2").Settled = "2026-11-21T08:00:00Z", "2026-11-21T10:00:00.5Z"
 	for _, want := range []string{"2026-11-21T10:00:00Z", "2026-11-21T10:05:00Z"} {
-		if w := Waiting(ledger.Picture{Upgrade: u, Members: sample.Members()}); w.Since != want {
+		if w := Waiting(ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members()}, u); w.Since != want {
 			t.Errorf("%s since %s, want %s", w.What, w.Since, want)
 		}
 		sample.Proved(u).Proof.At = "2026-11-21T10:05:00Z"
@@ -159,7 +159,7 @@ func TestWaiting_DeadlineAndNextStep(t *testing.T) {
 		if rollout.Soaking(c.u) {
 			members = sample.Upgraded("n1", "n2", "n3")
 		}
-		w := Waiting(ledger.Picture{Upgrade: c.u, Members: members})
+		w := Waiting(ledger.Picture{Runs: sample.Runs(c.u), Members: members}, c.u)
 		if w.Until != c.at || w.Then != c.then {
 			t.Errorf("phase %s, turn %+v: until %q, then %q; want %q, %q", c.u.Phase, c.u.Turn, w.Until, w.Then, c.at, c.then)
 		}

@@ -36,7 +36,9 @@ func (s Observed) Seen() lease.Seen {
 // Yields returns the other work that a run waits for, or "". That wait has no deadline, because the other work has one
 // or is an operator's. Only a run whose hosts go beside others gives up on a maintenance before a turn.
 func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
-	if u.Turn != nil || u.Outage.Active() || len(e.Runs) < 2 && len(e.Leases()) == 0 {
+	isOther := func(run *model.Upgrade) bool { return run.ID != u.ID }
+	alone := !slices.ContainsFunc(e.Runs, isOther) && len(e.Leases()) == 0
+	if u.Turn != nil || u.Outage.Active() || alone {
 		return ""
 	}
 	if u.Phase == model.PhaseChecking || u.Phase == model.PhaseVerifying {

@@ -42,8 +42,8 @@ func (p *Canary) listen() {
 
 // Prove tests on an upgraded member that the new version works and that the previous binary can read its
 // records, and records the result. An error means that the test could not be run, and must be retried.
-func (p *Canary) Prove(ctx context.Context, on ledger.Picture, member string) error {
-	proof, note, err := p.prove(ctx, on, member)
+func (p *Canary) Prove(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) error {
+	proof, note, err := p.prove(ctx, on, up, member)
 	if err != nil {
 		return err
 	}
@@ -51,20 +51,20 @@ func (p *Canary) Prove(ctx context.Context, on ledger.Picture, member string) er
 	if err != nil {
 		return err
 	}
-	if up := now.Upgrade; up != nil && up.SameRun(*on.Upgrade) && up.Proof != nil && up.Proof.Run == up.Runs {
+	if run := now.ByID(up.ID); run != nil && run.SameRun(*up) && run.Proof != nil && run.Proof.Run == run.Runs {
 		return nil // another leader has recorded a result meanwhile
 	}
 	proof.At = ledger.Stamp()
-	return p.Propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: on.Upgrade.ID, Note: note, Proof: proof})
+	return p.Propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: up.ID, Note: note, Proof: proof})
 }
 
-func (p *Canary) prove(ctx context.Context, on ledger.Picture, member string) (proof model.Proof, note string, err error) {
-	up, name := on.Upgrade, on.Members[member].Name
+func (p *Canary) prove(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (proof model.Proof, note string, err error) {
+	name := on.Members[member].Name
 	var found, back []string
 	var wrote, summary string
 	both, ctx := errgroup.WithContext(ctx) // in parallel, since the other members wait for their turns
 	both.Go(func() (err error) {
-		if found, wrote, err = p.Works(ctx, on, member); err != nil {
+		if found, wrote, err = p.Works(ctx, on, up, member); err != nil {
 			return fmt.Errorf("verify that %s works: %w", on.Members[member].Version, err)
 		}
 		return nil
@@ -87,19 +87,19 @@ func (p *Canary) prove(ctx context.Context, on ledger.Picture, member string) (p
 
 // Works tests an upgraded member: it writes through that member, reads through another one, and compares the
 // API response types of the two versions. It returns the failures, and a summary of the tests.
-func (p *Canary) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, summary string, err error) {
+func (p *Canary) Works(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (findings []string, summary string, err error) {
 	var changed []string
 	var compared bool
 	var shapes errgroup.Group
 	shapes.Go(func() (err error) {
-		changed, compared, err = p.compareShapes(ctx, on, member)
+		changed, compared, err = p.compareShapes(ctx, on, up, member)
 		return err
 	})
-	findings, err = p.writeThrough(ctx, on, member)
+	findings, err = p.writeThrough(ctx, on, up, member)
 	if err := cmp.Or(err, shapes.Wait()); err != nil {
 		return nil, "", err
 	}
-	return append(findings, changed...), passedNote(on, member, compared), nil
+	return append(findings, changed...), passedNote(on, up, member, compared), nil
 }
 
 // canaryCallLimit is how long a member may take to answer.

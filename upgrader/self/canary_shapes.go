@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -24,8 +25,8 @@ func (p *Canary) answerShapes(ctx context.Context, _ json.RawMessage) (any, erro
 
 // compareShapes returns findings for the API fields of the previous version that member lacks or returns with
 // another type. New fields are fine. compared is false if no member runs the previous version.
-func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, member string) (findings []string, compared bool, err error) {
-	older := p.older(on, member)
+func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (findings []string, compared bool, err error) {
+	older := p.older(on, up, member)
 	if p.Shapes == nil || older == "" {
 		return nil, false, nil
 	}
@@ -50,8 +51,8 @@ func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, member st
 }
 
 // older returns a member that runs a different image than the canary, preferably this one, or "".
-func (p *Canary) older(on ledger.Picture, canary string) string {
-	for _, id := range append([]string{p.Self.ID}, readers(on, canary)...) {
+func (p *Canary) older(on ledger.Picture, up *model.Upgrade, canary string) string {
+	for _, id := range append([]string{p.Self.ID}, readers(on, up, canary)...) {
 		if m, known := on.Members[id]; known && m.Image != on.Members[canary].Image {
 			return id
 		}

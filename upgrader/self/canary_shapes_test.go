@@ -68,14 +68,14 @@ func TestCompareShapes_CanaryLeads(t *testing.T) {
 	p := &Canary{Node: &node.Node{Self: model.Member{ID: "2", Image: "new"}, Cluster: apis{shapes: map[string]map[string]string{"1": before, "2": after}}},
 		Shapes: func(context.Context) (map[string]string, error) { return after, nil }}
 	on := ledger.Picture{Members: map[string]model.Member{"2": {Name: "n2", Version: "1.1.0", Image: "new"}},
-		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "2", Step: model.StepDone}}}}
-	if found, compared, err := p.compareShapes(t.Context(), on, "2"); err != nil || compared || len(found) > 0 {
+		Runs: []*model.Upgrade{{Members: []model.Progress{{ID: "2", Step: model.StepDone}}}}}
+	if found, compared, err := p.compareShapes(t.Context(), on, on.Default(), "2"); err != nil || compared || len(found) > 0 {
 		t.Errorf("alone: compared %t, found %q, %v", compared, found, err)
 	}
 	on.Members["1"] = model.Member{Name: "n1", Version: "1.0.0", Image: "old"}
-	on.Upgrade.Members = append(on.Upgrade.Members, model.Progress{ID: "1", Step: model.StepWaiting})
+	on.Default().Members = append(on.Default().Members, model.Progress{ID: "1", Step: model.StepWaiting})
 	want := []string{"n2: the API of 1.1.0 is not compatible with clients of 1.0.0: /info.version is missing"}
-	if found, compared, err := p.compareShapes(t.Context(), on, "2"); err != nil || !compared || !slices.Equal(found, want) {
+	if found, compared, err := p.compareShapes(t.Context(), on, on.Default(), "2"); err != nil || !compared || !slices.Equal(found, want) {
 		t.Errorf("with an older member: compared %t, found %q, %v", compared, found, err)
 	}
 }

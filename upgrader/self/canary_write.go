@@ -31,16 +31,16 @@ func (p *Canary) Read(ctx context.Context, member string) (c model.Canary, err e
 
 // writeThrough writes through member and reads through another one. The write counts as lost only if the
 // read returns the previous value. Any other value may come from a former leader's later write.
-func (p *Canary) writeThrough(ctx context.Context, on ledger.Picture, member string) (findings []string, err error) {
+func (p *Canary) writeThrough(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (findings []string, err error) {
 	c, through := model.Canary{Member: member, Nonce: rand.Text()}, on.Members[member].Name
-	_, before, err := p.readElsewhere(ctx, on, member)
+	_, before, err := p.readElsewhere(ctx, on, up, member)
 	if err != nil {
 		return nil, fmt.Errorf("read before the write through %s: %w", through, err)
 	}
 	if err := p.Write(ctx, member, c); err != nil {
 		return nil, fmt.Errorf("write through %s: %w", through, err)
 	}
-	reader, after, err := p.readElsewhere(ctx, on, member)
+	reader, after, err := p.readElsewhere(ctx, on, up, member)
 	if err != nil {
 		return nil, fmt.Errorf("read back the write through %s: %w", through, err)
 	}
@@ -54,7 +54,7 @@ func (p *Canary) writeThrough(ctx context.Context, on ledger.Picture, member str
 }
 
 // readElsewhere reads through the other member that answers first, or through the canary if it is alone.
-func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, canary string) (reader string, c model.Canary, err error) {
+func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, up *model.Upgrade, canary string) (reader string, c model.Canary, err error) {
 	type answer struct {
 		from string
 		read model.Canary
@@ -62,7 +62,7 @@ func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, canary st
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	readerIDs := readers(on, canary)
+	readerIDs := readers(on, up, canary)
 	answers := make(chan answer, len(readerIDs))
 	for _, id := range readerIDs {
 		go func() {
@@ -83,9 +83,9 @@ func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, canary st
 }
 
 // passedNote returns the transcript note for a canary that passed. compared is whether its API was compared.
-func passedNote(on ledger.Picture, canary string, compared bool) string {
+func passedNote(on ledger.Picture, up *model.Upgrade, canary string, compared bool) string {
 	passed := on.Members[canary].Name + ": canary passed: write, remote read"
-	if readers(on, canary)[0] == canary {
+	if readers(on, up, canary)[0] == canary {
 		passed = on.Members[canary].Name + ": canary passed: write, read"
 	}
 	if !compared {
@@ -96,8 +96,8 @@ func passedNote(on ledger.Picture, canary string, compared bool) string {
 
 // readers returns the members to read through: all participants except the canary, or the canary if it is
 // alone.
-func readers(on ledger.Picture, canary string) (ids []string) {
-	for _, row := range on.Upgrade.Members {
+func readers(on ledger.Picture, up *model.Upgrade, canary string) (ids []string) {
+	for _, row := range up.Members {
 		if rollout.Included(row) && row.ID != canary {
 			ids = append(ids, row.ID)
 		}

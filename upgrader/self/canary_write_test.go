@@ -15,11 +15,11 @@ func TestReaders_ChosenToCheckCanaryWrite(t *testing.T) {
 		{[]string{"n1", "n2"}, []string{"n2"}},
 		{[]string{"n1", "n2", "n3"}, []string{"n2", "n3"}},
 	} {
-		p := ledger.Picture{Upgrade: &model.Upgrade{}}
+		p := ledger.Picture{Runs: []*model.Upgrade{{}}}
 		for _, id := range one.ids {
-			p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: model.StepWaiting})
+			p.Default().Members = append(p.Default().Members, model.Progress{ID: id, Step: model.StepWaiting})
 		}
-		if diff := cmp.Diff(one.readers, readers(p, "n1")); diff != "" {
+		if diff := cmp.Diff(one.readers, readers(p, p.Default(), "n1")); diff != "" {
 			t.Errorf("members %v: %s", one.ids, diff)
 		}
 	}
@@ -27,12 +27,12 @@ func TestReaders_ChosenToCheckCanaryWrite(t *testing.T) {
 
 func TestPassedNote_ListsCanaryChecks(t *testing.T) {
 	p := ledger.Picture{Members: map[string]model.Member{"1": {Name: "n1"}, "2": {Name: "n2"}},
-		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "1", Step: model.StepDone}}}}
-	if got := passedNote(p, "1", false); got != "n1: canary passed: write, read; its API was not compared, since no member runs the previous version" {
+		Runs: []*model.Upgrade{{Members: []model.Progress{{ID: "1", Step: model.StepDone}}}}}
+	if got := passedNote(p, p.Default(), "1", false); got != "n1: canary passed: write, read; its API was not compared, since no member runs the previous version" {
 		t.Error(got)
 	}
-	p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: "2", Step: model.StepWaiting})
-	if got := passedNote(p, "1", true); got != "n1: canary passed: write, remote read, API compatibility" {
+	p.Default().Members = append(p.Default().Members, model.Progress{ID: "2", Step: model.StepWaiting})
+	if got := passedNote(p, p.Default(), "1", true); got != "n1: canary passed: write, remote read, API compatibility" {
 		t.Error(got)
 	}
 }

@@ -36,7 +36,7 @@ type Examiner struct {
 // KeepCopy keeps a copy of the records as of an upgrade's staging, as the starting point of its trial runs.
 // The copy is removed when the upgrade is completed or deleted.
 func (e *Examiner) KeepCopy(_ context.Context, p ledger.Picture) error {
-	up := p.Upgrade
+	up := p.Own()
 	if up == nil || up.Completed {
 		return e.Trials.KeepCopy("", false)
 	}
@@ -46,14 +46,13 @@ func (e *Examiner) KeepCopy(_ context.Context, p ledger.Picture) error {
 // Check does this member's trial run for the checking phase and records the result. All slow or risky
 // preparation happens in that phase, before any member changes.
 func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
-	return e.CheckIn(ctx, ledger.Picture{Upgrade: up})
+	return e.CheckIn(ctx, ledger.Picture{}, up)
 }
 
 // CheckIn is like Check, and knows from p what the other members' trial runs have shown.
-func (e *Examiner) CheckIn(ctx context.Context, p ledger.Picture) error {
-	up := p.Upgrade
+func (e *Examiner) CheckIn(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
 	if e.checked.ID != up.ID || e.checked.Run != up.Runs {
-		checked := e.check(ctx, up, agreedElsewhere(p, e.Self))
+		checked := e.check(ctx, up, agreedElsewhere(p, up, e.Self))
 		if err := ctx.Err(); err != nil {
 			return fmt.Errorf("do the trial run: %w", err)
 		}
@@ -64,12 +63,12 @@ func (e *Examiner) CheckIn(ctx context.Context, p ledger.Picture) error {
 
 // agreedElsewhere reports whether an observer may skip the scenario, because a member with the same binary has passed it in this run.
 // Its result depends only on the two binaries. A voter relies on no other member.
-func agreedElsewhere(p ledger.Picture, self model.Member) bool {
+func agreedElsewhere(p ledger.Picture, up *model.Upgrade, self model.Member) bool {
 	if !p.Members[self.ID].Observer {
 		return false
 	}
-	return slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool {
-		passed := row.Checked == p.Upgrade.Runs && len(row.Findings) == 0
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+		passed := row.Checked == up.Runs && len(row.Findings) == 0
 		return passed && row.Step == model.StepWaiting && p.Members[row.ID].Image == self.Image
 	})
 }

@@ -12,14 +12,14 @@ func TestAgreedElsewhere(t *testing.T) {
 		"agreed":         func(ledger.Picture) {},
 		"a voter":        func(p ledger.Picture) { p.Members["self"] = model.Member{} },
 		"another binary": func(p ledger.Picture) { p.Members["other"] = model.Member{Image: "arm64"} },
-		"it failed":      func(p ledger.Picture) { p.Upgrade.Members[0].Findings = []string{"different records"} },
-		"an earlier run": func(p ledger.Picture) { p.Upgrade.Runs++ },
+		"it failed":      func(p ledger.Picture) { p.Default().Members[0].Findings = []string{"different records"} },
+		"an earlier run": func(p ledger.Picture) { p.Default().Runs++ },
 	} {
 		self := model.Member{ID: "self", Image: "old", Observer: true}
 		p := ledger.Picture{Members: map[string]model.Member{"self": self, "other": {Image: "old"}},
-			Upgrade: &model.Upgrade{Runs: 1, Members: []model.Progress{{ID: "other", Step: model.StepWaiting, Checked: 1}}}}
+			Runs: []*model.Upgrade{{Runs: 1, Members: []model.Progress{{ID: "other", Step: model.StepWaiting, Checked: 1}}}}}
 		change(p)
-		if got := agreedElsewhere(p, self); got != (name == "agreed") {
+		if got := agreedElsewhere(p, p.Default(), self); got != (name == "agreed") {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

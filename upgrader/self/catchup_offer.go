@@ -64,7 +64,8 @@ func (r *Releases) listen() {
 // KeepRunning saves the running release's signature while its package is still here. Unstaging deletes the
 // package, but the binary stays in use.
 func (r *Releases) KeepRunning(ctx context.Context, p ledger.Picture) error {
-	if r.proofSaved || p.Upgrade == nil || p.Upgrade.Archive.Images[r.Self.Platform] != r.Self.Image {
+	up := p.Own()
+	if r.proofSaved || up == nil || up.Archive.Images[r.Self.Platform] != r.Self.Image {
 		return nil
 	}
 	kept, err := r.savedOffer()
@@ -72,7 +73,7 @@ func (r *Releases) KeepRunning(ctx context.Context, p ledger.Picture) error {
 		r.proofSaved = err == nil
 		return err
 	}
-	pkg, err := r.OpenPackage(ctx, p.Upgrade.Archive)
+	pkg, err := r.OpenPackage(ctx, up.Archive)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil // this member was upgraded without the package
 	}
@@ -83,7 +84,7 @@ func (r *Releases) KeepRunning(ctx context.Context, p ledger.Picture) error {
 	if err != nil {
 		return err
 	}
-	return r.Keep(Offer{Version: p.Upgrade.Archive.Version, Platform: r.Self.Platform, Image: r.Self.Image, Proof: proof})
+	return r.Keep(Offer{Version: up.Archive.Version, Platform: r.Self.Platform, Image: r.Self.Image, Proof: proof})
 }
 
 // Keep saves the signature of the release that is running or about to run.
@@ -120,7 +121,7 @@ func (r *Releases) handleRelease(context.Context, json.RawMessage) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	up := p.Daemon().Record()
+	up := p.OwnOrRelease()
 	if up == nil || up.Phase != model.PhaseFinished || up.Archive.Images[r.Self.Platform] != r.Self.Image || o.Image != r.Self.Image {
 		return nil, model.Problemf(model.NotFound, "%s runs no release that it can offer now", r.Self.Name)
 	}
@@ -169,10 +170,10 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 		return nil, err
 	}
 	name := p.Members[c.Member].Name
-	if up := p.Daemon().Record(); up != nil && up.ID == c.Upgrade && attemptsExhausted(up.Member(c.Member)) {
+	if up := p.OwnOrRelease(); up != nil && up.ID == c.Upgrade && attemptsExhausted(up.Member(c.Member)) {
 		return nil, model.Problemf(model.Conflict, "%s could not be upgraded in %d attempts: replace its binary by hand", name, rollout.Attempts)
 	}
-	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // a service upgrade has replaced the theseusd release as the current record, so make the release current again; a conflict is reported below
+	if up := p.Default(); !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // a service upgrade has replaced the theseusd release as the current record, so make the release current again; a conflict is reported below
 		if err := ledger.IgnoreConflict(r.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
 			return nil, err
 		}
@@ -188,7 +189,7 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 	if p, err = r.Look(); err != nil {
 		return nil, err
 	}
-	if up := p.Daemon().Record(); up != nil && up.Turn != nil && up.Turn.Member == c.Member && up.Turn.Boot == c.Boot {
+	if up := p.OwnOrRelease(); up != nil && up.Turn != nil && up.Turn.Member == c.Member && up.Turn.Boot == c.Boot {
 		return lateTurn{Attempt: up.Turn.Attempt}, nil
 	}
 	return nil, model.Problemf(model.Conflict, "the turn of %s is over", name)

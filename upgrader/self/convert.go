@@ -28,7 +28,6 @@ type Converter struct{ *node.Node }
 
 // Convert performs the next conversion step, if one is due.
 func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	p = p.Daemon()
 	if acted, err := c.mark(ctx, p); acted || err != nil {
 		return acted, err
 	}
@@ -66,7 +65,7 @@ func (c *Converter) observe(p ledger.Picture) (s convertSituation, err error) {
 // uniform reports whether each member runs either the same image as this member, or the completed upgrade's
 // image for that member's platform.
 func (c *Converter) uniform(p ledger.Picture) bool {
-	up := p.Record()
+	up := p.OwnOrRelease()
 	for _, m := range p.Members {
 		brought := up != nil && up.Completed && m.Image == up.Archive.Images[m.Platform]
 		if m.Image != c.Self.Image && !brought {

@@ -15,7 +15,7 @@ import (
 // only staged, which the version rules refuse to start.
 func supersede(p ledger.Picture, version string) (c command, due bool) {
 	why := "every member was started with theseusd " + version
-	for _, up := range []*model.Upgrade{p.Daemon().Upgrade, p.Release} {
+	for _, up := range []*model.Upgrade{p.Own(), p.Release} {
 		if up == nil || up.Runs == 0 {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
 	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 func TestConvertTable_Decisions(t *testing.T) {
@@ -46,7 +47,7 @@ func TestUniform_TrueIfAllMembersRunThisBuild(t *testing.T) {
 		"its platform's image, not completed":   {&model.Upgrade{Archive: brought.Archive}, "sha256:arm", false},
 		"neither, and an upgrade was completed": {brought, "sha256:old", false},
 	} {
-		p := ledger.Picture{Upgrade: one.up, Members: map[string]model.Member{"n1": {Image: "sha256:amd"}, "n2": member(one.other)}}
+		p := ledger.Picture{Runs: sample.Runs(one.up), Members: map[string]model.Member{"n1": {Image: "sha256:amd"}, "n2": member(one.other)}}
 		if got := c.uniform(p); got != one.want {
 			t.Errorf("%s: %t", name, got)
 		}

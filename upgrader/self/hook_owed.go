@@ -37,7 +37,7 @@ func (r *Hooks) turnOf(up *model.Upgrade) turn {
 
 // heldBy reports whether a member still has this turn.
 func (t turn) heldBy(p ledger.Picture, member string) bool {
-	up := p.ForLateMembers().Record()
+	up := p.OrRelease(p.Staged())
 	return up != nil && up.ID == t.Upgrade && up.TurnOf(member) != nil && up.TurnOf(member).Attempt == t.Attempt
 }
 

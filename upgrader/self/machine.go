@@ -38,10 +38,11 @@ func (j *Job) checkSettings() (found []model.Finding) {
 // checkSignature returns a finding if the staged package's signing keys are no longer trusted.
 func (j *Job) checkSignature(ctx context.Context, q control.PreflightQuestion) []model.Finding {
 	p, err := j.Look()
-	if err != nil || p.Upgrade == nil || p.Upgrade.Archive.Digest != q.Archive {
+	up := p.Own()
+	if err != nil || up == nil || up.Archive.Digest != q.Archive {
 		return nil
 	}
-	if err := j.Keys.Check(ctx, p.Upgrade.Archive); err != nil {
+	if err := j.Keys.Check(ctx, up.Archive); err != nil {
 		return []model.Finding{{Name: preflight.Signature, Severity: model.Hard, What: err.Error(), Remedy: "unstage it, and stage a package that is signed by keys that `theseus system keys show` lists"}}
 	}
 	return nil
@@ -64,16 +65,17 @@ func (j *Job) Needs(q control.PreflightQuestion) preflight.Needs {
 		space += uint64(q.Size + q.Size/8)
 	}
 	p, err := j.Look()
-	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0 && !p.Upgrade.OfServices()
+	up := p.Own()
+	migrates := err == nil && up != nil && len(up.Archive.Migrations) > 0
 	return preflight.Needs{
 		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || j.Hooks.HookPaths != HookPaths{},
-		Migrations: migrates && p.Upgrade.Archive.Digest == q.Archive && !p.Members[j.Self.ID].Observer,
+		Migrations: migrates && up.Archive.Digest == q.Archive && !p.Members[j.Self.ID].Observer,
 	}
 }
 
 // LostBinary returns an issue if this member has lost the binary that a rollback would restore, or "".
 func (j *Job) LostBinary(p ledger.Picture) string {
-	image := rollout.RevertsTo(p.Upgrade, j.Self)
+	image := rollout.RevertsTo(p.Own(), j.Self)
 	if image == "" {
 		return ""
 	}

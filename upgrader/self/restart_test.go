@@ -154,7 +154,7 @@ func TestRun_RestartOrderAndRefusals(t *testing.T) {
 		"observers first, leader last": {func(*world, *restartNode) {}, "d b c a", ""},
 		"typo":                         {func(_ *world, b *restartNode) { b.problems = []string{"typo"} }, "", "b: typo"},
 		"member down":                  {func(_ *world, b *restartNode) { b.down = true }, "", "b: does not answer"},
-		"upgrade runs":                 {func(w *world, _ *restartNode) { w.picture.Upgrade = upgrade }, "", "in progress"},
+		"upgrade runs":                 {func(w *world, _ *restartNode) { w.picture.Runs = []*model.Upgrade{upgrade} }, "", "in progress"},
 		"two voters":                   {func(w *world, _ *restartNode) { w.voters = w.voters[:2] }, "", "--ignore quorum"},
 		"two voters, accepted":         {func(w *world, _ *restartNode) { w.voters, w.job.IgnoreQuorum = w.voters[:2], true }, "d b c a", ""},
 		"a reason accepts nothing": {func(w *world, _ *restartNode) {
@@ -165,7 +165,7 @@ func TestRun_RestartOrderAndRefusals(t *testing.T) {
 		"other member dies":            {func(w *world, b *restartNode) { during(w.nodes["d"], func() { w.nodes["c"].down = true }) }, "d", "c: does not answer"},
 		"typo during the drain":        {func(_ *world, b *restartNode) { during(b, func() { b.problems = []string{"typo"} }) }, "d", "keeps serving: typo"},
 		"quorum lost during the drain": {func(_ *world, b *restartNode) { during(b, func() { b.notSpareable = errors.New("no quorum") }) }, "d", "no quorum"},
-		"upgrade during the drain":     {func(w *world, b *restartNode) { during(b, func() { w.picture.Upgrade = upgrade }) }, "d", "in progress"},
+		"upgrade during the drain":     {func(w *world, b *restartNode) { during(b, func() { w.picture.Runs = []*model.Upgrade{upgrade} }) }, "d", "in progress"},
 		"canceled during the drain":    {func(w *world, b *restartNode) { during(b, func() { w.job.State = model.JobCanceled }) }, "d", "withdrawn"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -50,7 +50,7 @@ func (w *RootWatcher) keep(p ledger.Picture) error {
 			return err
 		}
 	}
-	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
+	for _, up := range []*model.Upgrade{p.Own(), p.Release} {
 		finished := up != nil && up.Phase == model.PhaseFinished && up.Archive.Images[w.Self.Platform] == w.Self.Image
 		if finished && !disk.Exists(w.kept(w.Self.Version)) && w.programs.look(w.Self.Version).wantsPackage() {
 			return w.copy(up.Archive)

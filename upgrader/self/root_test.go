@@ -52,7 +52,7 @@ func newFixture(t *testing.T) *fixture {
 	f.RootWatcher = NewRootWatcher(&node.Node{Self: self, Records: f, Store: s, DataDir: t.TempDir(), Loop: nodetest.NoLoop{}, Log: slog.New(slog.DiscardHandler)},
 		t.TempDir(), f)
 	f.picture = ledger.Picture{Cluster: model.Cluster{Version: "1.6.0"}, Members: map[string]model.Member{"n1": self},
-		Upgrade: &model.Upgrade{Phase: model.PhaseFinished, Archive: archive}}
+		Runs: []*model.Upgrade{{Phase: model.PhaseFinished, Archive: archive}}}
 	f.put(hostpatch.HostKeysFile, "key")
 	f.install("1.5.0")
 	return f
@@ -91,7 +91,7 @@ func TestWatcher_AfterCompletion(t *testing.T) {
 	f.picture.Cluster.Version = "1.5.0"
 	f.expect(0, "")
 	f.picture.Cluster.Version = "1.6.0"
-	f.picture.Upgrade = nil // unstaged
+	f.picture.Runs = nil // unstaged
 	f.expect(1, "the root helper is 1.5.0 and the CLI /usr/bin/theseus is 1.5.0, not 1.6.0: the installation has begun")
 	f.install("1.6.0")
 	f.expect(1, "")
@@ -103,8 +103,8 @@ func TestWatcher_AfterCompletion(t *testing.T) {
 func TestWatcher_Obstacles(t *testing.T) {
 	for note, change := range map[string]func(*fixture){
 		"run `sudo theseus setup --self-upgrade`": func(f *fixture) { os.Remove(f.Root + hostpatch.HostKeysFile) },
-		"does not have that package":              func(f *fixture) { f.picture.Upgrade = nil },
-		"waits for the end of the host's turn":    func(f *fixture) { f.picture.Maintenance = &model.Maintenance{Member: "n1"} },
+		"does not have that package":              func(f *fixture) { f.picture.Runs = nil },
+		"waits for the end of the host's turn":    func(f *fixture) { f.picture.Maintenances = []model.Maintenance{{Member: "n1"}} },
 		"or run `sudo apt-get install ./theseus_1.6.0-1_*.deb`": func(f *fixture) {
 			f.put("/var/lib/dpkg/info/theseus.list", "")
 			os.Remove(f.Root + hostpatch.HostKeysFile)

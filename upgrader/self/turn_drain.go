@@ -22,9 +22,8 @@ const drainLimit = 10 * time.Second
 // Drain runs the drain hook, asks clients to reconnect, waits for open requests, and records the step
 // "leaving", which is this process's last write. While the other voters lack a quorum, it returns an error
 // and the member keeps serving.
-func (h *Turn) Drain(ctx context.Context, p ledger.Picture) error {
-	up := p.Upgrade
-	if err := h.checkQuorum(ctx, p); err != nil {
+func (h *Turn) Drain(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
+	if err := h.checkQuorum(ctx, p, up); err != nil {
 		h.Exchange.Process.Recover() // an earlier call may have begun to drain
 		return h.blocked(ctx, up, err)
 	}
@@ -59,9 +58,9 @@ func (h *Turn) Drain(ctx context.Context, p ledger.Picture) error {
 // checkQuorum returns an error if the other voters would lack a quorum without this member. The leader
 // checked this when it granted the turn, but a leader change may have delayed the turn since then. Clusters
 // of one or two voters are exempt, because they can never spare a voter (S16).
-func (h *Turn) checkQuorum(ctx context.Context, p ledger.Picture) error {
+func (h *Turn) checkQuorum(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
 	voters := h.Cluster.Voters()
-	if len(voters) <= 2 || slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(voters, h.Self.ID) {
+	if len(voters) <= 2 || slices.Contains(up.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(voters, h.Self.ID) {
 		return nil
 	}
 	others := lists.Without(voters, func(id string) bool { return id == h.Self.ID })

@@ -83,7 +83,7 @@ func TestFailure_BlamesRightHost(t *testing.T) {
 func TestSurvey_CrashedInstanceServesInRevert(t *testing.T) {
 	checkCases(t, rig.Crashed, func(r *rig.Rig) string {
 		for {
-			if s, err := turnOf(r).executor.Survey(r.Ctx, turnOf(r).Picture); err == nil {
+			if s, err := turnOf(r).executor.Survey(r.Ctx, turnOf(r).Picture, turnOf(r).Picture.Default()); err == nil {
 				return fmt.Sprint(s.Healthy["n1"])
 			}
 			r.Must(sleep.OrErr(r.Ctx, time.Second))

@@ -50,7 +50,7 @@ func useOf(p ledger.Picture, self, service string) (use backupUse) {
 	if in := p.Members[self].Instance(service); in != nil {
 		use.version = in.Version
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if up.Archive.Build(service) == nil || up.Completed {
 			continue
 		}

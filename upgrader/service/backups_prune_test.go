@@ -34,7 +34,7 @@ func TestUseOf(t *testing.T) {
 	up := &model.Upgrade{Archive: model.Archive{Services: []model.ServiceBuild{{Name: "app"}}},
 		ServiceBackups: []model.ServiceBackup{{Service: "app", Path: "of the upgrade"}}}
 	left := model.Outage{Halted: true, Instances: []model.OutageInstance{{Service: "app", Backup: "of the outage"}}}
-	p := ledger.Picture{Upgrade: up, ServiceData: model.ServiceData{Outages: []model.Outage{left}}}
+	p := ledger.Picture{Runs: []*model.Upgrade{up}, ServiceData: model.ServiceData{Outages: []model.Outage{left}}}
 	want := backupUse{needed: []string{"of the upgrade", "of the outage"}, unfinished: true}
 	if got := useOf(p, "n1", "app"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)

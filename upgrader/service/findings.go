@@ -24,9 +24,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Findings probes every instance, and returns the obstacles and warnings for starting the run in p.
-func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options) (found []model.Finding) {
-	up := *p.Upgrade
+// Findings probes every instance, and returns the obstacles and warnings for starting a run.
+func (a *Agent) Findings(ctx context.Context, p ledger.Picture, run *model.Upgrade, o model.Options) (found []model.Finding) {
+	up := *run
 	up.Options.On, up.Options.More = o.On, o.More
 	up.Options.Exclude = o.Exclude
 	up.Members = rollout.ServiceRows(up.Archive, p.Members, &up, o.Exclude, "")
@@ -141,10 +141,10 @@ func companionText(service string, units []string) string {
 }
 
 // Companions names the other units that the staged upgrade of services stops, for its plan.
-func (a *Agent) Companions(p ledger.Picture) (lines []string) {
+func (a *Agent) Companions(p ledger.Picture, up *model.Upgrade) (lines []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), peer.Limit)
 	defer cancel()
-	for _, b := range p.Upgrade.Archive.Services {
+	for _, b := range up.Archive.Services {
 		hosts := map[string][]string{} // by line
 		for id, answer := range a.monitor.Ask(ctx, p.Members, agent.ProbeQuestion{Service: b.Name, Inspect: true}).ByMember {
 			if len(answer.Companions) > 0 {

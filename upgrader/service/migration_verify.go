@@ -53,7 +53,7 @@ func (k *Keeper) answerUnmigrated(ctx context.Context, service string) (found []
 
 // awaitsItsTime reports whether an upgrade on record runs a migration later by itself.
 func awaitsItsTime(p ledger.Picture, service, name string) bool {
-	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+	return slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool {
 		m := up.Archive.Migration(name)
 		forward := up.Status() == "working" || up.Status() == "finished"
 		if m == nil || m.Service != service || !forward {

@@ -49,7 +49,7 @@ func (k *Keeper) Follow(ctx context.Context, p ledger.Picture) (acted bool, err 
 	for _, name := range slices.Sorted(maps.Keys(due)) {
 		o, t := due[name], k.tasks[name]
 		if t == nil {
-			k.tasks[name] = k.executor.StartTask(ctx, p, "", fmt.Sprint(o.Step), func(ctx context.Context, t *agent.Task) error {
+			k.tasks[name] = k.executor.StartTask(ctx, p, nil, "", fmt.Sprint(o.Step), func(ctx context.Context, t *agent.Task) error {
 				return k.newWork(t, o).perform(ctx)
 			})
 			continue

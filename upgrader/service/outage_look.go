@@ -75,12 +75,12 @@ func (a asker) lookAtCluster(ctx context.Context, service, cluster string) error
 }
 
 // Started returns why something of a service may have been started since the backup of its halted outage, or "".
-func (a *Agent) Started(ctx context.Context, p ledger.Picture) string {
+func (a *Agent) Started(ctx context.Context, p ledger.Picture, up *model.Upgrade) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*peer.Limit)
 	defer cancel()
-	err := a.asker(p.Members).lookAtOutage(ctx, p.Upgrade)
+	err := a.asker(p.Members).lookAtOutage(ctx, up)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return "a host has not said in time whether " + p.Upgrade.Outage.Package + " is stopped"
+		return "a host has not said in time whether " + up.Outage.Package + " is stopped"
 	}
 	return host.ErrorText(err)
 }

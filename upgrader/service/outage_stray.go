@@ -27,7 +27,7 @@ func (k *Keeper) holdStrays(ctx context.Context, p ledger.Picture) {
 		if k.stray(p, in.Service) == "" {
 			continue
 		}
-		k.strays[in.Service] = k.executor.StartTask(ctx, p, "", "stray", func(ctx context.Context, t *agent.Task) error {
+		k.strays[in.Service] = k.executor.StartTask(ctx, p, nil, "", "stray", func(ctx context.Context, t *agent.Task) error {
 			err := k.holdStray(ctx, t, in)
 			if err != nil && ctx.Err() == nil {
 				t.Log.Warn("could not hold a service whose version may not fit its data", "service", in.Service, "error", err)

@@ -46,7 +46,7 @@ type outageStep func(*outageWork, context.Context, *outagePart) error
 
 func (k *Keeper) newWork(t *agent.Task, o model.Outage) *outageWork {
 	w := &outageWork{Task: t, host: k.host, outage: o}
-	for _, up := range t.Runs() {
+	for _, up := range t.Runs {
 		if up.Outage != nil && up.Outage.Package == o.Package {
 			w.run = *up
 		}

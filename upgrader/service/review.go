@@ -121,13 +121,13 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 	}
 }
 
-// Unwell probes the instances of the finished upgrade in p, and describes those that are not known
+// Unwell probes the instances of a finished upgrade, and describes those that are not known
 // to be healthy, by member ID.
-func (a *Agent) Unwell(ctx context.Context, p ledger.Picture) map[string]string {
+func (a *Agent) Unwell(ctx context.Context, p ledger.Picture, up *model.Upgrade) map[string]string {
 	ctx, cancel := context.WithTimeout(ctx, agent.QuestionLimit)
 	defer cancel()
 	unwell := map[string]string{}
-	for _, d := range a.suspects(ctx, p.Upgrade, p.Members, agent.CommandLimit) {
+	for _, d := range a.suspects(ctx, up, p.Members, agent.CommandLimit) {
 		unwell[d.row.ID] = cmp.Or(unwell[d.row.ID], d.String())
 	}
 	return unwell

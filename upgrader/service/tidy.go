@@ -144,7 +144,7 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		}
 	}
 	upgrades := slices.Clone(p.Parked)
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		upgrades = append(upgrades, *up)
 	}
 	for _, up := range upgrades {

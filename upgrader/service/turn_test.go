@@ -30,7 +30,7 @@ func setUp(r *rig.Rig) {
 	}
 	a := New(r.Config, mon, func(context.Context, string) error { return nil })
 	e := agent.NewExecutor(r.Config, mon, map[string]agent.Kind{kind.Of(r.Up).ID: a})
-	t := a.newTurn(e.NewTask(r.Picture()))
+	t := a.newTurn(e.NewTask(r.Picture(), r.Up))
 	r.Part = fixture{t, e}
 	r.Build, r.Options, r.Outcome = &t.Build, &t.Options, &t.Outcome
 }

@@ -24,9 +24,9 @@ func versionOf(image string) string {
 // daemon is a model of theseusd as a drive.Subject.
 type daemon struct{ *process }
 
-func (d daemon) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
+func (d daemon) Survey(ctx context.Context, p ledger.Picture, up *model.Upgrade) (drive.Survey, error) {
 	d.noteEffect(effectNames[rollout.Survey])
-	return drive.SurveyMembers(ctx, d, d.m.id, p), nil
+	return drive.SurveyMembers(ctx, d, d.m.id, p, up), nil
 }
 
 func (d daemon) Prepared(up *model.Upgrade) int {
@@ -37,9 +37,9 @@ func (d daemon) Prepared(up *model.Upgrade) int {
 	return d.m.armed.Attempt
 }
 
-func (d daemon) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
+func (d daemon) Do(ctx context.Context, p ledger.Picture, up *model.Upgrade, a rollout.Action) error {
 	d.noteEffect(effectNames[a.Do], a.To)
-	up, id := p.Upgrade, d.m.id
+	id := d.m.id
 	if struck, err := d.suffer(up, a); struck {
 		return err
 	}
@@ -67,15 +67,15 @@ func (d daemon) Do(ctx context.Context, p ledger.Picture, a rollout.Action) erro
 	case rollout.Verify:
 		return d.propose(fsm.OpUpgradeVerified, fsm.UpgradeMember{ID: up.ID, Member: id})
 	case rollout.Complete:
-		done := rollout.Completion(up, d.driver.See(p))
+		done := rollout.Completion(up, d.driver.See(p, up))
 		return d.propose(done.Op, done.Body)
 	}
 	return drive.ErrNoEffect
 }
 
-func (d daemon) apart(_ context.Context, p ledger.Picture) ([]string, error) {
+func (d daemon) apart(_ context.Context, p ledger.Picture, up *model.Upgrade) ([]string, error) {
 	d.noteEffect("compare")
-	return d.findings(p.Upgrade, failsLate), nil
+	return d.findings(up, failsLate), nil
 }
 
 // findings returns one finding if the package's binary has a flaw.

@@ -23,13 +23,13 @@ type owner struct {
 
 func ownersIn(s state) map[string][]owner {
 	all := map[string][]owner{}
-	for _, up := range s.Runs() {
+	for _, up := range s.Runs {
 		o := up.Options.More
 		for _, t := range up.Turns() {
 			all[t.Member] = append(all[t.Member], owner{id: up.ID, beside: o["on"]+o["parallel"]+o["first"] != "", apart: o["apart"] != ""})
 		}
 	}
-	for _, m := range s.Maintenances() {
+	for _, m := range s.Maintenances {
 		all[m.Member] = append(all[m.Member], owner{id: m.Member, beside: m.Beside})
 	}
 	if s.Restarting != "" {
@@ -51,7 +51,7 @@ func (w *world) checkEstateCommand(before state) {
 			w.checkNewLease(w.member(id), now)
 		}
 	}
-	for _, up := range w.Runs() {
+	for _, up := range w.Runs {
 		if was := before.ByID(up.ID); was != nil && up.Archive.Hosts != nil {
 			w.checkEstateRun(was, up)
 		}
@@ -155,8 +155,8 @@ func (w *world) checkEstateReboot(m *member) {
 
 // checkRunsExplained requires that every open run has a time limit, or says what it waits for.
 func (w *world) checkRunsExplained() {
-	for _, up := range w.Runs() {
-		wait := report.Waiting(w.For(up))
+	for _, up := range w.Runs {
+		wait := report.Waiting(w.Picture, up)
 		if wait != nil && wait.Why == "" && wait.Until == "" && !wait.ForOperator() {
 			w.fail("%s waits without a reason for %s", w.alias(up.ID), wait.What)
 		}

@@ -144,7 +144,7 @@ func TestEstate_WorkDuringBake(t *testing.T) {
 		e.enterMaintenance("n4", false)
 		e.pass(20 * time.Second)
 		e.exit("n4")
-		e.until("the exit", func() bool { return e.Maintenance == nil })
+		e.until("the exit", func() bool { return e.OldestMaintenance() == nil })
 		e.finish(e.restart(""))
 		e.publish(harmless)
 		e.wantText(fmt.Sprint(e.plan("on n6").Findings), "does not wait for the bake of "+dbLib)
@@ -223,7 +223,7 @@ func TestEstate_PowerCutIsNamed(t *testing.T) {
 	tell(t, twoClusters, func(e *estate) {
 		e.publish(dbLib)
 		id := e.startRun(patchAll, "on n6")
-		e.until("the installation", func() bool { return e.Upgrade != nil && e.Upgrade.Member("n6").Step == model.StepLeaving })
+		e.until("the installation", func() bool { return e.Default() != nil && e.Default().Member("n6").Step == model.StepLeaving })
 		e.powerOff(e.member("n6"), 30*time.Second)
 		e.pass(25 * time.Second)
 		e.wantText(fmt.Sprint(e.describeRuns()), "n6 does not answer")
@@ -235,7 +235,7 @@ func TestEstate_HostDoesNotReturn(t *testing.T) {
 	tell(t, twoClusters, func(e *estate) {
 		e.current = run{flaw: staysAway, victim: 3}
 		id := e.startRun(rebootAll, "parallel 2")
-		e.until("the alarm", func() bool { return e.Upgrade != nil && e.Upgrade.Member("n4").Overdue })
+		e.until("the alarm", func() bool { return e.Default() != nil && e.Default().Member("n4").Overdue })
 		e.wantText(fmt.Sprint(e.describeRuns()), "theseus host give-up n4")
 		e.finish(id)
 	})
@@ -245,9 +245,9 @@ func TestEstate_ServiceUpgradeByCluster(t *testing.T) {
 	tell(t, twoClusters, func(e *estate) {
 		e.number = 1
 		e.stage(serviceUpgrade)
-		id := e.Upgrade.ID
+		id := e.Default().ID
 		e.ask("upgrade", func(p *process) error { return controls(p).Start(p.ctx, body("soak 2m on env=staging"), admin) })
-		e.until("the soak", func() bool { return e.Upgrade.Phase == model.PhaseFinished })
+		e.until("the soak", func() bool { return e.Default().Phase == model.PhaseFinished })
 		e.publish(dbLib)
 		patch := e.startRun(patchAll, "parallel 2")
 		e.finish(id)
@@ -279,16 +279,16 @@ func TestEstate_RevertWaitsForSickPeer(t *testing.T) {
 		e.stage(serviceUpgrade)
 		e.ask("upgrade", func(p *process) error { return controls(p).Start(p.ctx, body("probation 20s on env=staging"), admin) })
 		e.until("a probation", func() bool {
-			return e.Upgrade.Turn != nil && e.Upgrade.Member(e.Upgrade.Turn.Member).Step == model.StepProbation
+			return e.Default().Turn != nil && e.Default().Member(e.Default().Turn.Member).Step == model.StepProbation
 		})
-		upgraded := e.member(e.Upgrade.Turn.Member).instances[0]
+		upgraded := e.member(e.Default().Turn.Member).instances[0]
 		e.pass(lag + time.Second)
 		for _, peer := range e.peers(upgraded) {
 			if peer != upgraded && !peer.leads {
 				peer.cured = time.Now().Add(time.Minute)
 			}
 		}
-		e.end(e.Upgrade.ID)
+		e.end(e.Default().ID)
 		e.wantText(upgraded.image, imageOf("db", "1.0.1"))
 		e.until("the revert", func() bool { return upgraded.image == imageOf("db", "1.0.0") })
 	})
@@ -303,8 +303,8 @@ func TestEstate_LateHostCatchesUpDuringBake(t *testing.T) {
 			e.ask("upgrade", func(p *process) error {
 				return controls(p).Start(p.ctx, body(`soak 1h exclude ["n6"] ignore ["quorum"]`), admin)
 			})
-			e.until("the soak", func() bool { return e.Upgrade.Phase == model.PhaseFinished })
-			missed := e.Upgrade.ID
+			e.until("the soak", func() bool { return e.Default().Phase == model.PhaseFinished })
+			missed := e.Default().ID
 			e.ask("complete", func(p *process) error { return controls(p).Complete(p.ctx, []byte(`{"without":["n6"]}`), admin) })
 			e.finish(missed)
 			id := e.startBake(`bake 5m on n1,n4,n5,n2 exclude ["n6"] ignore ["quorum"]`)

@@ -67,7 +67,7 @@ func (e *estate) improvise() {
 			e.checkRunsExplained()
 			e.tidyUp()
 		}
-		return e.allUp() && len(ownersIn(e.state)) == 0 && !slices.ContainsFunc(e.Runs(), func(up *model.Upgrade) bool { return !up.Completed })
+		return e.allUp() && len(ownersIn(e.state)) == 0 && !slices.ContainsFunc(e.Runs, func(up *model.Upgrade) bool { return !up.Completed })
 	})
 	e.until("all instances to serve", func() bool {
 		return !slices.ContainsFunc(e.instances(0), func(in *instance) bool { return in.stopped || in.drained || in.prepared })
@@ -110,8 +110,8 @@ func (e *estate) disturb() {
 	case "restart-members":
 		e.restartMembers()
 	case "pause", "stop":
-		if e.Upgrade != nil {
-			e.steer(event, pick(e.rng, e.Runs()...).ID)
+		if e.Default() != nil {
+			e.steer(event, pick(e.rng, e.Runs...).ID)
 		}
 	default:
 		e.inject(event)
@@ -119,10 +119,10 @@ func (e *estate) disturb() {
 }
 
 func (e *estate) tidyUp() {
-	for _, m := range e.Maintenances() {
+	for _, m := range e.Maintenances {
 		e.exit(m.Member)
 	}
-	for _, up := range e.Runs() {
+	for _, up := range e.Runs {
 		switch {
 		case up.Paused != nil:
 			e.steer("resume", up.ID)

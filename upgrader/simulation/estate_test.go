@@ -92,8 +92,8 @@ func (e *estate) until(what string, holds func() bool) {
 }
 
 func (e *estate) describeRuns() (all []string) {
-	for _, up := range e.Runs() {
-		all = append(all, fmt.Sprintf("%s %s %+v", up.Phase, up.Final, report.Waiting(e.For(up))))
+	for _, up := range e.Runs {
+		all = append(all, fmt.Sprintf("%s %s %+v", up.Phase, up.Final, report.Waiting(e.Picture, up)))
 	}
 	return all
 }
@@ -162,8 +162,8 @@ type findings struct {
 	executor *agent.Executor
 }
 
-func (f findings) Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
-	return f.executor.Findings(ctx, p, o)
+func (f findings) Findings(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options) []model.Finding {
+	return f.executor.Findings(ctx, p, up, o)
 }
 
 func (e *estate) restart(options string) (id string) {
@@ -212,7 +212,7 @@ func (w *world) alias(id string) string {
 
 func (w *world) noteEstateCommand(by string, op fsm.Op, before state, refusal error) {
 	words := []string{time.Now().Format("04:05"), by, string(op), field("conflict", refusal != nil)}
-	for _, up := range w.Runs() {
+	for _, up := range w.Runs {
 		changed := strings.Join(changes(cmp.Or(before.ByID(up.ID), &model.Upgrade{}), up), " ")
 		if strings.TrimSpace(changed) != "" {
 			words = append(words, w.alias(up.ID), changed, up.Final)

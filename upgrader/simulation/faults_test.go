@@ -24,7 +24,7 @@ func (o *operator) inject(event string) {
 	case "sickness":
 		o.sicken(o.target())
 	case "double": // the next process must not rely on this one's survey
-		m := o.member(o.Upgrade.Turn.Member)
+		m := o.member(o.Default().Turn.Member)
 		o.note("fault crash", m.id)
 		o.stop(m, time.Second)
 		o.sicken(o.members[(m.index+1)%len(o.members)])
@@ -67,16 +67,16 @@ func (w *world) sicken(m *member) {
 // restore puts a member back on the previous version outside any turn, as restoring a snapshot of its host
 // would.
 func (w *world) restore(m *member) {
-	if up := w.Upgrade; up == nil || up.TurnOf(m.id) != nil {
+	if up := w.Default(); up == nil || up.TurnOf(m.id) != nil {
 		return
 	}
 	w.note("fault restore", m.id)
 	m.restored = true
-	if w.current.kind == daemonUpgrade && m.image == w.Upgrade.Archive.Images[platform] {
+	if w.current.kind == daemonUpgrade && m.image == w.Default().Archive.Images[platform] {
 		m.image = m.previous
 	}
 	for _, in := range m.instances {
-		if w.current.kind == serviceUpgrade && in.kept != "" && versionOf(in.image) == w.Upgrade.Archive.Version {
+		if w.current.kind == serviceUpgrade && in.kept != "" && versionOf(in.image) == w.Default().Archive.Version {
 			in.image = in.kept
 		}
 		w.start(in, 0)
@@ -91,7 +91,7 @@ func (w *world) target() *member {
 		likely = append(likely, w.leader)
 	}
 	for _, m := range w.members {
-		if up := w.Record(); up != nil && up.TurnOf(m.id) != nil || m.process != nil && m.process.busy {
+		if up := w.record(); up != nil && up.TurnOf(m.id) != nil || m.process != nil && m.process.busy {
 			likely = append(likely, m, m)
 		}
 	}

@@ -14,11 +14,11 @@ import (
 
 // checkHostCommand is like checkCommand, for patches, reboots and maintenance.
 func (w *world) checkHostCommand(by string, op fsm.Op, before state) {
-	old, up := before.Upgrade, w.Upgrade
-	if up != nil && (up.Archive.Hosts != nil && len(up.MoreTurns) > 0 || up.Turn != nil && w.Maintenance != nil) {
+	old, up := before.Default(), w.Default()
+	if up != nil && (up.Archive.Hosts != nil && len(up.MoreTurns) > 0 || up.Turn != nil && w.OldestMaintenance() != nil) {
 		w.fail("two hosts are out")
 	}
-	if was := before.Maintenance; was != nil {
+	if was := before.OldestMaintenance(); was != nil {
 		w.checkMaintenanceStep(op, *was)
 	}
 	if old == nil || up == nil || old.ID != up.ID || up.Archive.Hosts == nil {
@@ -30,7 +30,7 @@ func (w *world) checkHostCommand(by string, op fsm.Op, before state) {
 		w.fail("%s gets a turn after a host has failed", up.Turn.Member)
 	case t != nil && t.Claimed && up.Turn == nil && by != t.Member && op != fsm.OpHostGiveUp:
 		w.fail("%s has ended the turn of %s", by, t.Member)
-	case t != nil && up.Turn == nil && up.Member(t.Member).Step == model.StepDone, op == fsm.OpUpgradeVerified && w.Maintenance == nil:
+	case t != nil && up.Turn == nil && up.Member(t.Member).Step == model.StepDone, op == fsm.OpUpgradeVerified && w.OldestMaintenance() == nil:
 		w.checkInService(w.member(by))
 	case w.keeps && t != nil && op == fsm.OpTurnStep && up.Member(t.Member).Step == model.StepFailed:
 		w.checkUndone(w.member(t.Member), up)
@@ -44,7 +44,7 @@ func (w *world) checkHostCommand(by string, op fsm.Op, before state) {
 
 func (w *world) checkMaintenanceStep(op fsm.Op, was model.Maintenance) {
 	m := w.member(was.Member)
-	switch now := w.Maintenance; {
+	switch now := w.OldestMaintenance(); {
 	case now != nil && now.Member != was.Member:
 		w.fail("%s takes over the maintenance of %s", now.Member, m.id)
 	case now == nil && op == fsm.OpMaintenanceStep:
@@ -68,20 +68,20 @@ func (w *world) checkHolds(m *member, action string) {
 
 func (w *world) holds(m *member) bool {
 	if w.budget > 0 {
-		return w.MaintenanceOf(m.id) != nil || slices.ContainsFunc(w.Runs(), func(up *model.Upgrade) bool { return up.TurnOf(m.id) != nil })
+		return w.MaintenanceOf(m.id) != nil || slices.ContainsFunc(w.Runs, func(up *model.Upgrade) bool { return up.TurnOf(m.id) != nil })
 	}
-	return w.outHost() == m && (w.Maintenance != nil || w.Upgrade.Turn.Claimed)
+	return w.outHost() == m && (w.OldestMaintenance() != nil || w.Default().Turn.Claimed)
 }
 
 // rebootAllowed reports whether the recorded run has a reason to reboot a host.
 func (w *world) rebootAllowed(m *member) bool {
-	rule := w.Upgrade.Archive.Hosts.Reboot
+	rule := w.Default().Archive.Hosts.Reboot
 	return rule == model.RebootAlways || rule == model.RebootIfNeeded && (m.needsReboot || slices.Contains(w.toInstall(m), kernel))
 }
 
 // toInstall returns the packages that the recorded run has yet to install on a host.
 func (w *world) toInstall(m *member) []string {
-	if m.patch.run != w.Upgrade.RunID() {
+	if m.patch.run != w.Default().RunID() {
 		return nil
 	}
 	return m.patch.toInstall()
@@ -91,10 +91,10 @@ func (w *world) toInstall(m *member) []string {
 func (w *world) checkNeeded(in *instance, action string) {
 	m := in.host
 	w.checkHolds(m, action)
-	if w.Maintenance != nil || !w.holds(m) || m.undoesTurn() || w.Upgrade.Member(m.id).Host.Before.ID != m.boot().ID {
+	if w.OldestMaintenance() != nil || !w.holds(m) || m.undoesTurn() || w.Default().Member(m.id).Host.Before.ID != m.boot().ID {
 		return // after a power cut the plan may be out of date
 	}
-	restarts := w.Upgrade.Archive.Hosts.Patch && slices.ContainsFunc(m.instances[:in.service+1], func(o *instance) bool { return o.stopped || mustRestart(w.toInstall(m), o) })
+	restarts := w.Default().Archive.Hosts.Patch && slices.ContainsFunc(m.instances[:in.service+1], func(o *instance) bool { return o.stopped || mustRestart(w.toInstall(m), o) })
 	if !restarts && !w.rebootAllowed(m) {
 		w.fail("%s %s %s without a need", m.id, action, w.services[in.service].Name)
 	}
@@ -130,7 +130,7 @@ func (w *world) checkSpared(in *instance) {
 		case other == in:
 		case other.healthy(), time.Since(other.well) < lag:
 			left++
-		case w.Maintenance != nil || !slices.Contains(w.Upgrade.Options.Exclude, other.host.id):
+		case w.OldestMaintenance() != nil || !slices.Contains(w.Default().Options.Exclude, other.host.id):
 			w.fail("%s takes %s out while it is down on %s", id, name, other.host.id)
 		}
 	}
@@ -161,9 +161,9 @@ func (w *world) checkReboot(m *member) {
 	if w.checkHolds(m, "reboots"); !w.holds(m) {
 		return
 	}
-	m.reboots[w.Upgrade.RunID()]++
+	m.reboots[w.Default().RunID()]++
 	switch {
-	case m.reboots[w.Upgrade.RunID()] > 1:
+	case m.reboots[w.Default().RunID()] > 1:
 		w.fail("%s reboots twice in a run", m.id)
 	case !w.rebootAllowed(m), len(w.toInstall(m)) > 0:
 		w.fail("%s reboots without a need, or before its installation", m.id)
@@ -180,7 +180,7 @@ func (w *world) checkMayGo(m *member) {
 		w.checkSpared(in)
 	}
 	for _, other := range w.members {
-		if other != m && other.rebooting && (w.Maintenance != nil || !slices.Contains(w.Upgrade.Options.Exclude, other.id)) {
+		if other != m && other.rebooting && (w.OldestMaintenance() != nil || !slices.Contains(w.Default().Options.Exclude, other.id)) {
 			w.fail("%s goes while %s reboots", m.id, other.id)
 		}
 	}
@@ -225,12 +225,12 @@ const silenceLimit = 40 * time.Second
 
 // checkExplained requires that a stalled run or maintenance has a reason on record, or a time limit.
 func (w *world) checkExplained() {
-	if m := w.Maintenance; m != nil {
+	if m := w.OldestMaintenance(); m != nil {
 		if m.Step != model.MaintenanceEntered && m.Why == "" && w.member(m.Member).process != nil {
 			w.fail("the maintenance of %s waits without a reason", m.Member)
 		}
-	} else if w.Upgrade != nil {
-		if wait := report.Waiting(w.Picture); wait != nil && wait.Why == "" && !wait.Timeout && !wait.ForOperator() {
+	} else if w.Default() != nil {
+		if wait := report.Waiting(w.Picture, w.Picture.Default()); wait != nil && wait.Why == "" && !wait.Timeout && !wait.ForOperator() {
 			w.fail("the run waits without a reason for %s", wait.What)
 		}
 	}
@@ -240,7 +240,7 @@ func (w *world) checkExplained() {
 var wrongWords = regexp.MustCompile(`upgrade to |runs  | on "|upgrade rollback|rolled back|reverted(?:[^"]|"[^:])|"rollback-possible":true`)
 
 func (w *world) checkWords() {
-	status, err := json.Marshal(report.Profile(w.Picture))
+	status, err := json.Marshal(report.Profile(w.Picture, w.Picture.Default()))
 	if found := wrongWords.Find(status); err != nil || found != nil {
 		w.fail("the status has %q (%v): %s", found, err, status)
 	}

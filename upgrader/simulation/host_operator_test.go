@@ -34,7 +34,7 @@ func (o *operator) beginOnHosts() bool {
 	if !o.startOnHosts(r.order) {
 		return false
 	}
-	o.upgrade = o.Upgrade.ID
+	o.upgrade = o.Default().ID
 	return true
 }
 
@@ -60,18 +60,18 @@ func (o *operator) decideOnHost() bool {
 	m := o.outHost()
 	switch {
 	case m == nil || o.leader == nil:
-	case o.Maintenance == nil:
-		if o.Upgrade.Wait.Unanswered && o.Upgrade.Turn.Claimed && oneIn(o.rng, 200) {
+	case o.OldestMaintenance() == nil:
+		if o.Default().Wait.Unanswered && o.Default().Turn.Claimed && oneIn(o.rng, 200) {
 			o.giveUp(m)
 		}
-	case o.Maintenance.Step == model.MaintenanceExiting:
+	case o.OldestMaintenance().Step == model.MaintenanceExiting:
 		if oneIn(o.rng, 200) {
 			o.giveUp(m)
 		}
-	case o.Maintenance.Step == model.MaintenanceEntered && oneIn(o.rng, 3):
+	case o.OldestMaintenance().Step == model.MaintenanceEntered && oneIn(o.rng, 3):
 		o.note(admin, "reboots", m.id)
 		o.powerOff(m, pick(o.rng, rebootTime, 3*rebootTime))
-	case o.Maintenance.Step == model.MaintenanceEntered || oneIn(o.rng, 100):
+	case o.OldestMaintenance().Step == model.MaintenanceEntered || oneIn(o.rng, 100):
 		o.request("exit "+m.id, func(p *process) error { return hostControls(p).Exit(p.ctx, m.id) })
 	}
 	return m != nil
@@ -79,9 +79,9 @@ func (o *operator) decideOnHost() bool {
 
 // outHost returns the host that is in maintenance or has the turn in a run of hosts, or nil.
 func (w *world) outHost() *member {
-	switch up := w.Upgrade; {
-	case w.Maintenance != nil:
-		return w.member(w.Maintenance.Member)
+	switch up := w.Default(); {
+	case w.OldestMaintenance() != nil:
+		return w.member(w.OldestMaintenance().Member)
 	case up != nil && up.Archive.Hosts != nil && up.Turn != nil:
 		return w.member(up.Turn.Member)
 	}

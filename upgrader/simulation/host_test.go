@@ -62,7 +62,7 @@ func (h fakeHost) Install(context.Context, io.ReaderAt, int64, []model.KeyList) 
 	defer h.w.lock()()
 	h.w.note(h.m.id, "host install")
 	for i, in := range h.m.instances {
-		if b := h.w.Upgrade.Archive.Build(h.w.services[i].Name); b != nil {
+		if b := h.w.Default().Archive.Build(h.w.services[i].Name); b != nil {
 			in.installed = append(in.installed, b.Image)
 		}
 	}

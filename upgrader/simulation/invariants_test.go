@@ -44,7 +44,7 @@ func othersWait(up *model.Upgrade, m *member) bool {
 }
 
 func (w *world) checkCommand(before state) {
-	old, up := before.Record(), w.Record()
+	old, up := before.record(), w.record()
 	if old == nil || up == nil || old.ID != up.ID {
 		return
 	}
@@ -128,7 +128,7 @@ func (w *world) checkAlone(m *member) {
 }
 
 func (w *world) checkSwap(m *member) {
-	up := w.Daemon().Record()
+	up := w.OwnOrRelease()
 	if m.index < w.voters || up.Options.More[model.OptionMaxUnavailable] == "" {
 		w.checkAlone(m)
 	}
@@ -153,7 +153,7 @@ func (w *world) checkReexec(p *process) {
 		}
 		return
 	}
-	switch job, up := w.lastRestart(), w.Record(); {
+	switch job, up := w.lastRestart(), w.record(); {
 	case job.State != model.JobRunning && job.State != model.JobWaiting:
 		w.fail("%s restarts for a job that is %s", p.m.id, job.State)
 	case up != nil && (up.Turn != nil || up.Phase.Status() == "working"):
@@ -176,7 +176,7 @@ func (w *world) checkSwitch(in *instance, image string) {
 		w.checkEstateStop(in)
 		return
 	}
-	up, b, id := w.Upgrade, w.services[in.service], in.host.id
+	up, b, id := w.Default(), w.services[in.service], in.host.id
 	if up == nil || up.Pass != b.Name || up.TurnOf(id) == nil || !up.TurnOf(id).Claimed {
 		w.fail("%s switches %s without a turn", id, b.Name)
 		return
@@ -220,7 +220,7 @@ func (w *world) checkUnavailable(up *model.Upgrade, stopped *instance) {
 // knownStall reports whether the run is in the one known state that has no time limit: a member was restored to
 // the previous binary, and a migration waits for it.
 func (w *world) knownStall() bool {
-	return w.Upgrade != nil && w.Upgrade.Phase == model.PhaseMigrating && slices.ContainsFunc(w.members, func(m *member) bool { return m.restored })
+	return w.Default() != nil && w.Default().Phase == model.PhaseMigrating && slices.ContainsFunc(w.members, func(m *member) bool { return m.restored })
 }
 
 func (w *world) undisturbed() bool {

@@ -146,7 +146,7 @@ func (w *world) checkAttempt(in *instance, image string, phase model.MigrationPh
 		return p.on.cluster == in.cluster
 	})
 	oldCode := slices.ContainsFunc(w.peers(in), func(peer *instance) bool { return peer.image != image })
-	up := w.Upgrade
+	up := w.Default()
 	switch {
 	case beside:
 		w.fail("%s begins %s while another attempt runs", id, phase)
@@ -169,7 +169,7 @@ func (w *world) checkAttempt(in *instance, image string, phase model.MigrationPh
 // checkExpanded judges a switch to the new version.
 func (w *world) checkExpanded(in *instance, image string) {
 	w.runningMigrations()
-	forward := w.databases != nil && !w.hasOutages() && !w.asksOldCode && versionOf(image) == w.Upgrade.Archive.Version
+	forward := w.databases != nil && !w.hasOutages() && !w.asksOldCode && versionOf(image) == w.Default().Archive.Version
 	if forward && w.databaseOf(in).done[string(model.Expand)] == 0 {
 		w.fail("%s starts the new version before expand", in.host.id)
 	}

@@ -72,13 +72,13 @@ func (o *operator) awaitAttempt(phase model.MigrationPhase) *migrationProcess {
 }
 
 func (o *operator) awaitCompletion() {
-	o.awaitData("the completion", func() bool { return o.Upgrade.Completed })
+	o.awaitData("the completion", func() bool { return o.Default().Completed })
 	o.idle(2 * time.Minute)
 }
 
 func (o *operator) awaitCall(choice string) {
 	o.awaitData("a call that offers "+choice, func() bool {
-		w := report.Waiting(o.Picture)
+		w := report.Waiting(o.Picture, o.Picture.Default())
 		return w != nil && w.ForOperator() && strings.Contains(strings.Join(w.Choices, "\n"), choice)
 	})
 }
@@ -93,7 +93,7 @@ func (o *operator) acted() {
 func (o *operator) retryMigration() {
 	if o.failure == nil {
 		o.acted()
-		o.must(fsm.OpJobTrigger, fsm.JobAsk{ID: o.Upgrade.Job})
+		o.must(fsm.OpJobTrigger, fsm.JobAsk{ID: o.Default().Job})
 	}
 }
 
@@ -179,8 +179,8 @@ func TestMigrations_NextRunWaits(t *testing.T) {
 		p := o.awaitAttempt(model.Expand)
 		o.takes = time.Second
 		o.unstage()
-		o.awaitData("the stop", func() bool { return o.Upgrade == nil })
-		if issues := strings.Join(report.Issues(o.Picture), "\n"); !strings.Contains(issues, "expand of web 9.0.1") {
+		o.awaitData("the stop", func() bool { return o.Default() == nil })
+		if issues := strings.Join(report.Issues(o.Picture, o.Picture.Default()), "\n"); !strings.Contains(issues, "expand of web 9.0.1") {
 			o.fail("the status lacks the unfinished migration: %q", issues)
 		}
 
@@ -190,7 +190,7 @@ func TestMigrations_NextRunWaits(t *testing.T) {
 		o.begin()
 		o.awaitCompletion()
 		o.checkMigrated("", servingPhases...)
-		if issues := report.Issues(o.Picture); len(issues) > 0 {
+		if issues := report.Issues(o.Picture, o.Picture.Default()); len(issues) > 0 {
 			o.fail("issues are left: %q", issues)
 		}
 	})
@@ -211,7 +211,7 @@ func TestMigrations_HostsOutsideTheRun(t *testing.T) {
 		o.begin()
 		o.awaitCompletion()
 		o.checkMigrated("b", servingPhases...)
-		if issues := report.Issues(o.Picture); len(issues) > 0 {
+		if issues := report.Issues(o.Picture, o.Picture.Default()); len(issues) > 0 {
 			o.fail("issues are left: %q", issues)
 		}
 	})
@@ -224,7 +224,7 @@ func TestMigrations_RollbackEndsAttempt(t *testing.T) {
 		o.takes = time.Hour
 		p := o.awaitAttempt(model.Migrate)
 		o.control("rollback", (*control.Service).Rollback)
-		o.awaitData("the rollback", func() bool { return o.Upgrade.Back == model.BackDone })
+		o.awaitData("the rollback", func() bool { return o.Default().Back == model.BackDone })
 		o.idle(time.Minute)
 		if !p.gone || !o.jobs[len(o.jobs)-1].State.Over() {
 			o.fail("the migration goes on after the rollback")

@@ -103,14 +103,14 @@ func (j *needsJudge) checkRecorded(reader *control.Status) (needed bool, err err
 	if err != nil {
 		return false, err
 	}
-	for i, up := range j.w.Runs() {
+	for i, up := range j.w.Runs {
 		said, err := j.ask(reader, up)
 		if err != nil {
 			return false, err
 		}
 		said["headline"] = slices.ContainsFunc(list, func(r model.Run) bool { return r.ID == up.ID && r.NeedsOperator })
 		said["run_needs_operator"] = figures.Runs[i].Stuck
-		if up == j.w.Upgrade {
+		if up == j.w.Default() {
 			said["upgrade_needs_operator"] = figures.Upgrade.Stuck
 		}
 		if err := j.compare(up, said); err != nil {
@@ -197,7 +197,7 @@ func (j *needsJudge) compare(up *model.Upgrade, said answers) error {
 // checkLeftDown runs if no run on record needs a person.
 func (j *needsJudge) checkLeftDown(reader *control.Status) error {
 	atWork := func(up *model.Upgrade) bool { return up.Status() == "working" } // it may be the repair
-	if len(j.w.leftDown) == 0 || slices.ContainsFunc(j.w.Runs(), atWork) || len(j.w.Maintenances()) > 0 {
+	if len(j.w.leftDown) == 0 || slices.ContainsFunc(j.w.Runs, atWork) || len(j.w.Maintenances) > 0 {
 		return nil
 	}
 	ofHosts, err1 := j.calls(time.Now())

@@ -63,7 +63,7 @@ func (o *operator) begin() bool {
 	default:
 		o.startUpgrade()
 	}
-	o.upgrade = o.Upgrade.ID
+	o.upgrade = o.Default().ID
 	return true
 }
 
@@ -115,7 +115,7 @@ func (o *operator) options() []byte {
 
 // decide takes the operator's action that a stalled run is waiting for, if any.
 func (o *operator) decide() {
-	up := o.Upgrade
+	up := o.Default()
 	if o.decideOnHost() || up == nil || up.Completed || up.Turn != nil || o.leader == nil {
 		return
 	}
@@ -145,7 +145,7 @@ func (o *operator) complete(atPoint bool) {
 		var body struct {
 			Without []string `json:"without"`
 		}
-		shown, unwell := service.ShownPass(picture.Upgrade), p.agent.Services.Unwell(p.ctx, picture)
+		shown, unwell := service.ShownPass(picture.Default()), p.agent.Services.Unwell(p.ctx, picture, picture.Default())
 		for id, m := range picture.Members {
 			if !atPoint && (report.Lags(shown, m) || unwell[id] != "") {
 				body.Without = append(body.Without, id)
@@ -227,9 +227,9 @@ func controls(p *process) *control.Service {
 // checker validates a start against the records only, so a run may also encounter hosts in a bad state.
 type checker struct{ *process }
 
-func (checker) Ready(context.Context, ledger.Picture) error { return nil }
+func (checker) Ready(context.Context, ledger.Picture, *model.Upgrade) error { return nil }
 
-func (c checker) Obstacles(_ context.Context, p ledger.Picture, r control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
-	options, found := control.CheckAgainstRecords(p, c.Voters(), r)
+func (c checker) Obstacles(_ context.Context, p ledger.Picture, up *model.Upgrade, r control.StartRequest, _ control.Extent) (model.Options, []model.Finding, error) {
+	options, found := control.CheckAgainstRecords(p, up, c.Voters(), r)
 	return options, found, nil
 }

@@ -47,7 +47,7 @@ func (o *operator) wantHeld(in *instance) {
 func TestOutage_BackupHostIsRemoved(t *testing.T) {
 	playOutage(t, 1, func(o *operator) {
 		o.begin()
-		o.awaitData("the backup's stage", func() bool { return o.Upgrade.Outage.Active() && o.Upgrade.Outage.Stage == model.OutageBackingUp })
+		o.awaitData("the backup's stage", func() bool { return o.Default().Outage.Active() && o.Default().Outage.Stage == model.OutageBackingUp })
 		o.remove(o.members[0])
 		o.awaitRest()
 		o.checkServing(1)

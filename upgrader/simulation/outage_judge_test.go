@@ -136,7 +136,7 @@ func (w *world) checkDropped(id string, lost write) {
 		w.fail("%s drops the write %d without consent", id, lost.number)
 	}
 	inNamedCopy := slices.ContainsFunc(w.backups, func(b backup) bool {
-		named := slices.ContainsFunc(w.Upgrade.Outage.Copies, func(c model.ServiceBackup) bool {
+		named := slices.ContainsFunc(w.Default().Outage.Copies, func(c model.ServiceBackup) bool {
 			return strings.HasSuffix(c.Path, "/"+b.name)
 		})
 		return named && slices.Contains(b.writes, lost)

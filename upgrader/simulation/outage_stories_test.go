@@ -44,11 +44,11 @@ func playOutage(t *testing.T, seed int, story func(*operator)) {
 // awaitRest waits until the run is completed, unstaged, or waits for an operator.
 func (o *operator) awaitRest() {
 	o.awaitData("the run to rest", func() bool {
-		if o.leader == nil || o.Upgrade == nil || o.Upgrade.Completed {
+		if o.leader == nil || o.Default() == nil || o.Default().Completed {
 			return o.leader != nil
 		}
-		w := report.Waiting(o.Picture)
-		return w != nil && w.ForOperator() && (o.Upgrade.Status() != "working" || o.Upgrade.Paused != nil) && o.Upgrade.Turn == nil
+		w := report.Waiting(o.Picture, o.Picture.Default())
+		return w != nil && w.ForOperator() && (o.Default().Status() != "working" || o.Default().Paused != nil) && o.Default().Turn == nil
 	})
 }
 
@@ -66,14 +66,14 @@ func (o *operator) checkServing(run int) {
 }
 
 func (o *operator) checkBack(want string) {
-	if o.failure == nil && (o.Upgrade.Back != want || o.Upgrade.Phase != model.PhaseFailed) {
-		o.fail("the run is %s, and its rollback is %q, not %q: %s", o.Upgrade.Phase, o.Upgrade.Back, want, o.Upgrade.Final)
+	if o.failure == nil && (o.Default().Back != want || o.Default().Phase != model.PhaseFailed) {
+		o.fail("the run is %s, and its rollback is %q, not %q: %s", o.Default().Phase, o.Default().Back, want, o.Default().Final)
 	}
 }
 
 // take follows the choice of the present call that begins with a command. It reports whether the call offers it.
 func (o *operator) take(command string) bool {
-	if o.failure != nil || o.Upgrade == nil || report.Waiting(o.Picture) == nil {
+	if o.failure != nil || o.Default() == nil || report.Waiting(o.Picture, o.Picture.Default()) == nil {
 		return false
 	}
 	offered := func(choice string) bool {
@@ -81,7 +81,7 @@ func (o *operator) take(command string) bool {
 		line, _, _ = strings.Cut(line, ", then")
 		return strings.TrimSuffix(line, " --force") == "theseus system upgrade "+command
 	}
-	if !slices.ContainsFunc(report.Waiting(o.Picture).Choices, offered) {
+	if !slices.ContainsFunc(report.Waiting(o.Picture, o.Picture.Default()).Choices, offered) {
 		return false
 	}
 	o.acted()
@@ -110,7 +110,7 @@ func (o *operator) askRollback(p *process) error { return o.rollBackIgnoring(p, 
 
 func (o *operator) rollBackIgnoring(p *process, risks []string) error {
 	unlock := o.lock()
-	if o.Upgrade != nil && o.Upgrade.Rollback == "" && !o.Upgrade.Outage.Active() { // no earlier consent is in effect
+	if o.Default() != nil && o.Default().Rollback == "" && !o.Default().Outage.Active() { // no earlier consent is in effect
 		o.ignored = nil
 	}
 	o.asked = true
@@ -157,7 +157,7 @@ func (o *operator) restoreByHand(p *process) error {
 
 func (o *operator) mustTake(command string) {
 	if !o.take(command) && o.failure == nil {
-		o.fail("the call does not offer %s: %+v", command, report.Waiting(o.Picture))
+		o.fail("the call does not offer %s: %+v", command, report.Waiting(o.Picture, o.Picture.Default()))
 	}
 	o.wait()
 	o.awaitRest()
@@ -295,7 +295,7 @@ func TestOutage_NothingDue(t *testing.T) {
 		attempts := len(o.processes)
 		o.correct() // the judge of ordinary turns allows one instance to be down
 		o.checkServing(2)
-		if len(o.processes) > attempts || o.Upgrade.Outage != nil {
+		if len(o.processes) > attempts || o.Default().Outage != nil {
 			o.fail("an unchanged manifest has had a second outage")
 		}
 	})
@@ -306,7 +306,7 @@ func TestOutage_NotAnnounced(t *testing.T) {
 		o.stage(serviceUpgrade)
 		options := control.DefaultOptions()
 		options.NoOutage = true
-		o.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: o.Upgrade.ID, Options: options, Members: o.Upgrade.Members})
+		o.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: o.Default().ID, Options: options, Members: o.Default().Members})
 		o.awaitRest()
 		o.checkBack("")
 		o.checkServing(0)
@@ -338,7 +338,7 @@ func (o *operator) playDrawnOutage() {
 			o.disturbOutage()
 		}
 		o.awaitRest()
-		up := o.Upgrade
+		up := o.Default()
 		switch {
 		case round > 8:
 			o.fail("no way out leads to an end")
@@ -376,7 +376,7 @@ func (o *operator) takeAny() {
 		"rollback --ignore backup", "rollback --ignore data"}
 	o.rng.Shuffle(len(ways), func(i, k int) { ways[i], ways[k] = ways[k], ways[i] })
 	if !slices.ContainsFunc(ways, o.take) {
-		o.fail("the call offers no way out: %+v", report.Waiting(o.Picture))
+		o.fail("the call offers no way out: %+v", report.Waiting(o.Picture, o.Picture.Default()))
 	}
 	o.wait()
 }
@@ -385,7 +385,7 @@ func (o *operator) takeAny() {
 func (o *operator) checkEnded(latest int) {
 	var run int
 	fmt.Sscanf(versionOf(o.instances(0)[0].image), o.line+"%d", &run)
-	if run > latest || o.Upgrade.Completed && run != latest {
+	if run > latest || o.Default().Completed && run != latest {
 		o.fail("the hosts run version %d, and the run has ended on %d", run, latest)
 	}
 	if o.flaws[o.builds(run)[0].Image] == sound && !slices.ContainsFunc(o.instances(0), func(in *instance) bool { return in.flaw != sound }) {
@@ -419,7 +419,7 @@ func (o *operator) disturbOutage() {
 				o.killMigration(p)
 			}
 		case "rollback", "consent":
-			if o.Upgrade != nil && o.Upgrade.Status() != "working" {
+			if o.Default() != nil && o.Default().Status() != "working" {
 				o.acted()
 			}
 			risks := map[string][]string{"consent": {model.IgnoreWrites}}[event]

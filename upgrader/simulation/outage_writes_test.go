@@ -13,13 +13,13 @@ import (
 // These stories have writes that an undo would drop.
 
 func (o *operator) wantInResult(text string) {
-	if o.failure == nil && !strings.Contains(o.Upgrade.Final, text) {
-		o.fail("the result lacks %q: %s", text, o.Upgrade.Final)
+	if o.failure == nil && !strings.Contains(o.Default().Final, text) {
+		o.fail("the result lacks %q: %s", text, o.Default().Final)
 	}
 }
 
 func (o *operator) wantInIssues(text string) {
-	if issues := strings.Join(report.Issues(o.Picture), "\n"); !strings.Contains(issues, text) {
+	if issues := strings.Join(report.Issues(o.Picture, o.Picture.Default()), "\n"); !strings.Contains(issues, text) {
 		o.fail("the status lacks %q: %q", text, issues)
 	}
 }

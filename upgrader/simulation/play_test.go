@@ -150,7 +150,7 @@ func (w *world) play(number int, r run) {
 }
 
 func (w *world) due(e event, lines int) bool {
-	switch up := w.Upgrade; {
+	switch up := w.Default(); {
 	case e.at == anyMoment:
 		return lines >= e.after && !w.over()
 	case e.at == whileDraining:
@@ -172,8 +172,8 @@ func (w *world) due(e event, lines int) bool {
 }
 
 func (w *world) over() bool {
-	up, job := w.Record(), w.lastRestart()
-	return (up == nil || up.Completed && up.Turn == nil) && !jobs.Active(&job) && w.Maintenance == nil
+	up, job := w.record(), w.lastRestart()
+	return (up == nil || up.Completed && up.Turn == nil) && !jobs.Active(&job) && w.OldestMaintenance() == nil
 }
 
 // allUp reports whether all members are running, except those that are permanently absent.

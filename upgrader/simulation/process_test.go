@@ -170,7 +170,7 @@ func (p *process) runOnce(ctx context.Context, picture ledger.Picture) (bool, er
 
 // maintain calls Agent.Maintain twice, for the reason given at tend.
 func (p *process) maintain(ctx context.Context, picture ledger.Picture) (bool, error) {
-	if acted, err := p.agent.Maintenance.Maintain(ctx, picture); acted || picture.Maintenance == nil {
+	if acted, err := p.agent.Maintenance.Maintain(ctx, picture); acted || picture.OldestMaintenance() == nil {
 		return acted, err
 	}
 	p.w.clock.pause(p.m.index, laneLoop)
@@ -195,17 +195,17 @@ type services struct{ *process }
 
 func (s services) Prepared(up *model.Upgrade) int { return s.agent.Executor.Prepared(up) }
 
-func (s services) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
+func (s services) Survey(ctx context.Context, p ledger.Picture, up *model.Upgrade) (drive.Survey, error) {
 	s.begin(rollout.Survey)
-	return s.agent.Executor.Survey(ctx, p)
+	return s.agent.Executor.Survey(ctx, p, up)
 }
 
-func (s services) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
+func (s services) Do(ctx context.Context, p ledger.Picture, up *model.Upgrade, a rollout.Action) error {
 	s.begin(a.Do)
-	err := s.agent.Executor.Do(ctx, p, a)
-	if errors.Is(err, drive.ErrPending) && s.endsAtOnce(p.Upgrade, a.Do) {
+	err := s.agent.Executor.Do(ctx, p, up, a)
+	if errors.Is(err, drive.ErrPending) && s.endsAtOnce(up, a.Do) {
 		s.w.clock.pause(s.m.index, laneLoop)
-		return s.agent.Executor.Do(ctx, p, a)
+		return s.agent.Executor.Do(ctx, p, up, a)
 	}
 	return err
 }

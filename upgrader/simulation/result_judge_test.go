@@ -42,7 +42,7 @@ func (w *world) checkResults(op fsm.Op, before state) {
 }
 
 func stateOfRuns(p ledger.Picture) (state string) {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		state += up.RunID() + " " + string(up.Phase) + " "
 	}
 	return state
@@ -100,7 +100,7 @@ func (w *world) noteLeftDown() {
 		in := w.Members[at.member].Instance(at.service)
 		return in == nil || in.Healthy
 	})
-	for _, up := range w.Runs() {
+	for _, up := range w.Runs {
 		for _, row := range up.Members {
 			if up.Phase == model.PhaseFailed && row.Step == model.StepFailed && !isUndone(row) {
 				w.noteUnhealthy(row)

@@ -94,21 +94,21 @@ func (p *process) passStressed() {
 		return
 	}
 	// A real proposal times out long before another run can begin.
-	sameRun := last.Upgrade == nil || picture.Upgrade == nil || last.Upgrade.Runs == picture.Upgrade.Runs
+	sameRun := last.Default() == nil || picture.Default() == nil || last.Default().Runs == picture.Default().Runs
 	if w.stress.noisy && sameRun && oneIn(w.stress.dice, 8) {
 		picture, p.fresh = last, 0
 	}
-	if on := picture; on.Record() != nil {
-		on.Upgrade = on.Record()
+	if on := picture; on.OrRelease(on.Default()) != nil {
+		on.Runs = []*model.Upgrade{on.OrRelease(on.Default())}
 		var s rollout.Observed
-		w.unlocked(func() { s = p.driver.See(on) })
-		a := rollout.Next(on.Upgrade, s)
+		w.unlocked(func() { s = p.driver.See(on, on.Default()) })
+		a := rollout.Next(on.Default(), s)
 		w.checkAction(p.m, on, s, a)
 		if a.Do != "" && p.fresh == 0 { // a real effect reads the record again first
 			return
 		}
 		if a.Do == rollout.Survey {
-			p.asked = rollout.WaitKey(on.Upgrade, true)
+			p.asked = rollout.WaitKey(on.Default(), true)
 			if w.stress.noisy && oneIn(w.stress.dice, 10) {
 				p.unheard = pick(w.stress.dice, w.members...).id
 			}
@@ -126,7 +126,7 @@ func (w *world) large() bool { return len(w.members) >= 20 }
 
 // mayRest lets most members of a large cluster skip most passes.
 func (p *process) mayRest() bool {
-	up := p.w.Record()
+	up := p.w.record()
 	if !p.w.large() || p.w.leader == p.m || p.last.Members == nil || up != nil && up.TurnOf(p.m.id) != nil {
 		return false
 	}
@@ -139,9 +139,9 @@ func (p *process) mayRest() bool {
 // migrate has the leader do the next of the current job's four parts, and reports whether it did.
 func (p *process) migrate() bool {
 	const parts = 4
-	w, s, j := p.w, p.w.stress, p.w.Job
+	w, s, j := p.w, p.w.stress, p.w.job()
 	active := j != nil && j.Migration.Paused == "" && (j.State == model.JobWaiting || j.State == model.JobRunning)
-	if !active || s.hangs > 0 && rollout.HoldsWrites(w.Record(), j) || oneIn(s.dice, 2) {
+	if !active || s.hangs > 0 && rollout.HoldsWrites(w.record(), j) || oneIn(s.dice, 2) {
 		return false
 	}
 	end := fsm.JobEnd{ID: j.ID, Epoch: j.Epoch, To: model.JobDone}
@@ -160,7 +160,7 @@ func (p *process) migrate() bool {
 	default:
 		w.must(fsm.OpJobProgress, fsm.JobProgress{ID: j.ID, Epoch: j.Epoch, Done: j.Done + 1, Total: parts, Checkpoint: fmt.Sprint(j.Done + 1)})
 	}
-	if w.Record().Archive.Migration(j.Action).Undo {
+	if w.record().Archive.Migration(j.Action).Undo {
 		s.moved[j.Action] = !j.Migration.Undo || j.Done < parts
 	}
 	return true

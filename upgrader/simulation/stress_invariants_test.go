@@ -36,10 +36,10 @@ func (w *world) checkAction(m *member, p ledger.Picture, s rollout.Observed, a r
 			return body.Back != model.BackDone || image == row.Image && row.Step == model.StepReverted
 		})
 	case fsm.UpgradeComplete:
-		if p.Upgrade.Turn != nil {
-			w.fail("completed, and it is still the turn of %s", p.Upgrade.Turn.Member)
+		if p.Default().Turn != nil {
+			w.fail("completed, and it is still the turn of %s", p.Default().Turn.Member)
 		}
-		if lasted := time.Since(w.stress.finished); p.Upgrade.ID == w.Record().ID && lasted < p.Upgrade.Options.Soak {
+		if lasted := time.Since(w.stress.finished); p.Default().ID == w.record().ID && lasted < p.Default().Options.Soak {
 			w.fail("completed after a soak of %s", lasted)
 		}
 	case fsm.JobMigrate:
@@ -54,8 +54,8 @@ func (w *world) checkAction(m *member, p ledger.Picture, s rollout.Observed, a r
 	}
 	if a.Do == rollout.HandOver {
 		w.checkNoRequest(m, p)
-		for _, row := range p.Upgrade.Members {
-			if p.Upgrade.Phase != model.PhaseFailed && row.ID != m.id && rollout.Look(p.Upgrade, s).YetToGo(row) {
+		for _, row := range p.Default().Members {
+			if p.Default().Phase != model.PhaseFailed && row.ID != m.id && rollout.Look(p.Default(), s).YetToGo(row) {
 				w.fail("%s hands over while %s still waits for its turn", m.id, row.ID)
 			}
 		}
@@ -66,7 +66,7 @@ func (w *world) checkAction(m *member, p ledger.Picture, s rollout.Observed, a r
 // checkMigration checks that a migration runs at the right time: before the first turn, after the last one,
 // or after completion.
 func (w *world) checkMigration(p ledger.Picture, body fsm.JobMigrate) {
-	u := p.Upgrade
+	u := p.Default()
 	all := func(image string) bool {
 		for _, m := range p.Members {
 			if m.Image != image {
@@ -89,7 +89,7 @@ func (w *world) checkMigration(p ledger.Picture, body fsm.JobMigrate) {
 
 // checkImages checks a statement about all participants against the images that they run.
 func (w *world) checkImages(p ledger.Picture, claimed string, right func(row model.Progress, image string) bool) {
-	for _, row := range p.Upgrade.Members {
+	for _, row := range p.Default().Members {
 		if image := p.Members[row.ID].Image; rollout.Included(row) && !right(row, image) {
 			w.fail("want that every member %s, but %s is %s and runs %s", claimed, row.ID, row.Step, image)
 		}
@@ -106,13 +106,13 @@ func (w *world) checkSurvey(m *member, p ledger.Picture, s rollout.Observed, to 
 		}
 		return // a sole voter needs no survey
 	}
-	if m.process.asked != rollout.WaitKey(p.Upgrade, true) {
+	if m.process.asked != rollout.WaitKey(p.Default(), true) {
 		w.fail("%s grants %s the turn without a new survey", m.id, to)
 	}
 	left := w.voters - 1
 	for id := range p.Members {
-		row := p.Upgrade.Member(id)
-		if row == nil || id == m.id || id == to && p.Upgrade.Phase != model.PhaseFailed {
+		row := p.Default().Member(id)
+		if row == nil || id == m.id || id == to && p.Default().Phase != model.PhaseFailed {
 			continue
 		}
 		if rollout.Included(*row) && !s.Answered[id] {
@@ -121,17 +121,17 @@ func (w *world) checkSurvey(m *member, p ledger.Picture, s rollout.Observed, to 
 		if slices.Contains(s.Voters, id) && !s.Answered[id] {
 			left--
 		}
-		if slices.Contains(s.Voters, to) && !slices.Contains(s.Voters, id) && rollout.Look(p.Upgrade, s).YetToGo(*row) {
+		if slices.Contains(s.Voters, to) && !slices.Contains(s.Voters, id) && rollout.Look(p.Default(), s).YetToGo(*row) {
 			w.fail("%s gives voter %s the turn, and observer %s is yet to go", m.id, to, id)
 		}
 	}
-	if slices.Contains(s.Voters, to) && w.voters > 2 && left < w.voters/2+1 && len(p.Upgrade.Options.Ignore) == 0 {
+	if slices.Contains(s.Voters, to) && w.voters > 2 && left < w.voters/2+1 && len(p.Default().Options.Ignore) == 0 {
 		w.fail("%s gives %s the turn, and %d of %d voters are left", m.id, to, left, w.voters)
 	}
 }
 
 func (w *world) checkNoRequest(m *member, p ledger.Picture) {
-	if u := p.Upgrade; u.Stop || u.Paused != nil || u.Rollback != "" {
+	if u := p.Default(); u.Stop || u.Paused != nil || u.Rollback != "" {
 		w.fail("%s starts a turn or handover despite a stop, pause or rollback request", m.id)
 	}
 }
@@ -140,7 +140,7 @@ func (w *world) checkNoRequest(m *member, p ledger.Picture) {
 // but hand over, for a limited number of tries. It also checks that the first leader beyond the floor updates
 // the floor before anything else, unless a turn is open.
 func (w *world) checkFloor(m *member, p ledger.Picture, s rollout.Observed, a rollout.Action) {
-	u := p.Upgrade
+	u := p.Default()
 	if a.Do == rollout.StepAside && s.Tries >= rollout.Attempts {
 		w.fail("%s steps aside for the %dth time", m.id, s.Tries+1)
 	}
@@ -167,7 +167,7 @@ func (w *world) checkFloor(m *member, p ledger.Picture, s rollout.Observed, a ro
 
 // checkStressed checks a command and its result.
 func (w *world) checkStressed(by string, op fsm.Op, before state, refusal error) {
-	u := w.Upgrade
+	u := w.Default()
 	if w.stress == nil || u == nil || u.Runs == 0 {
 		return
 	}
@@ -197,7 +197,7 @@ func (w *world) checkStressed(by string, op fsm.Op, before state, refusal error)
 
 // checkTranscript checks that the parsed transcript matches the recorded phase and steps.
 func (w *world) checkTranscript() {
-	u, last := w.Upgrade, map[string]report.Line{}
+	u, last := w.Default(), map[string]report.Line{}
 	var names []string
 	for _, m := range w.Members {
 		names = append(names, m.Name)
@@ -220,11 +220,11 @@ func (w *world) checkTranscript() {
 
 // checkProgress checks that a rollback's progress never decreases.
 func (w *world) checkProgress() {
-	if w.Upgrade.Phase != model.PhaseReverting {
+	if w.Default().Phase != model.PhaseReverting {
 		w.stress.percent = 0
 		return
 	}
-	now := report.Percent(w.Upgrade)
+	now := report.Percent(w.Default())
 	if now < w.stress.percent || now > 100 {
 		w.fail("%d %% of the rollback are done, and it was %d %%", now, w.stress.percent)
 	}
@@ -233,9 +233,9 @@ func (w *world) checkProgress() {
 
 // checkWaitExplained checks that every wait has a description and at least one choice.
 func (w *world) checkWaitExplained() {
-	got := report.Waiting(w.Picture)
-	if w.Upgrade.Completed {
-		if got != nil && len(rollout.Unfinished(w.Upgrade, model.Contract, model.Task)) == 0 {
+	got := report.Waiting(w.Picture, w.Picture.Default())
+	if w.Default().Completed {
+		if got != nil && len(rollout.Unfinished(w.Default(), model.Contract, model.Task)) == 0 {
 			w.fail("completed, and it waits for %+v", got)
 		}
 		return

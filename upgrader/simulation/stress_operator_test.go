@@ -18,7 +18,7 @@ func (o *operator) harass(ticks, n int, events ...string) {
 	o.stress.noisy = true
 	defer func() { o.stress.noisy = false }()
 	for ; ticks > 0 && !o.upgradeOver(); ticks-- {
-		unclaimed := o.Upgrade.Turn != nil && !o.Upgrade.Turn.Claimed
+		unclaimed := o.Default().Turn != nil && !o.Default().Turn.Claimed
 		if n > 0 && (oneIn(o.rng, 16) || unclaimed && oneIn(o.rng, 4)) {
 			n--
 			o.cause(pick(o.rng, events...))
@@ -33,7 +33,7 @@ func (o *operator) cause(event string) {
 		return
 	}
 	ask := func(op fsm.Op, body any) { _ = o.apply(admin, fsm.New(op, body)) } // the trace shows a refusal
-	switch id := o.Upgrade.ID; event {
+	switch id := o.Default().ID; event {
 	case "old disk": // also in the member's turn
 		m := o.target()
 		o.note("fault old-disk", m.id)
@@ -58,7 +58,7 @@ func (o *operator) cause(event string) {
 }
 
 func (w *world) upgradeOver() bool {
-	up := w.Upgrade
+	up := w.Default()
 	return w.failure != nil || up == nil || up.Completed && len(rollout.Unfinished(up, model.Contract, model.Task)) == 0
 }
 
@@ -73,7 +73,7 @@ func (o *operator) settle(reached func() bool) {
 		case time.Since(moved) > stallLimit && o.allUp() && (o.upgradeOver() || o.needsOperator()):
 			return
 		case time.Since(began) > runLimit+time.Duration(len(o.members))*time.Minute:
-			o.fail("the upgrade neither ends nor needs the operator: %+v", report.Waiting(o.Picture))
+			o.fail("the upgrade neither ends nor needs the operator: %+v", report.Waiting(o.Picture, o.Picture.Default()))
 		}
 	}
 }
@@ -81,14 +81,14 @@ func (o *operator) settle(reached func() bool) {
 func never() bool { return false }
 
 func (w *world) needsOperator() bool {
-	up := w.Upgrade
+	up := w.Default()
 	fellBack := func(row model.Progress) bool { return row.Step == model.StepFailed || row.Step == model.StepReverted }
 	switch {
 	case up.Turn != nil:
 		return false
-	case up.Paused != nil, up.Phase == model.PhaseStaged, rollout.Stalled(w.Job):
+	case up.Paused != nil, up.Phase == model.PhaseStaged, rollout.Stalled(w.job()):
 		return true
-	case w.Job != nil && w.Job.State == model.JobFailed && up.Phase != model.PhaseChecking:
+	case w.job() != nil && w.job().State == model.JobFailed && up.Phase != model.PhaseChecking:
 		return true
 	case up.Stop, up.Rollback != "":
 		return false
@@ -115,9 +115,9 @@ func (o *operator) conclude() {
 		below := func(m *member) bool { return floor != "" && release.Older(versionOf(m.image), floor) }
 		switch {
 		case o.failure != nil:
-		case o.Upgrade != nil && (m.image != newImage && !excused || o.Cluster.Version != versionOf(newImage)):
+		case o.Default() != nil && (m.image != newImage && !excused || o.Cluster.Version != versionOf(newImage)):
 			o.fail("completed at %s, and %s runs %s", o.Cluster.Version, m.id, m.image)
-		case o.Upgrade == nil && o.votes(m) && below(o.leader) && !below(m):
+		case o.Default() == nil && o.votes(m) && below(o.leader) && !below(m):
 			o.fail("%s leads, below the floor %s", o.leader.id, floor)
 		}
 	}
@@ -125,17 +125,17 @@ func (o *operator) conclude() {
 
 // moveOn takes a decision that moves the upgrade toward its end. It returns the members that a completion leaves out.
 func (o *operator) moveOn() (without []string) {
-	up, ref := o.Upgrade, fsm.UpgradeRef{ID: o.Upgrade.ID}
+	up, ref := o.Default(), fsm.UpgradeRef{ID: o.Default().ID}
 	switch finished := up.Phase == model.PhaseFinished; {
 	case up.Paused != nil:
 		o.must(fsm.OpUpgradeResume, ref)
 	case rollout.MovesBack(up) && oneIn(o.rng, 3):
 		o.must(fsm.OpRollbackCancel, ref)
-	case o.Job != nil && o.Job.State == model.JobFailed:
-		o.must(fsm.OpJobTrigger, fsm.JobAsk{ID: o.Job.ID})
-	case rollout.Stalled(o.Job):
+	case o.job() != nil && o.job().State == model.JobFailed:
+		o.must(fsm.OpJobTrigger, fsm.JobAsk{ID: o.job().ID})
+	case rollout.Stalled(o.job()):
 		o.stress.hangs--
-		o.must(fsm.OpJobPace, fsm.JobPace{ID: o.Job.ID})
+		o.must(fsm.OpJobPace, fsm.JobPace{ID: o.job().ID})
 	case finished && !up.Completed && (len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 || oneIn(o.rng, 4)):
 		o.must(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: admin})
 	case finished:
@@ -155,7 +155,7 @@ func (o *operator) moveOn() (without []string) {
 
 // checkFailed checks that no member of a failed upgrade runs the build that it was reverted from.
 func (w *world) checkFailed() {
-	up := w.Upgrade
+	up := w.Default()
 	if up.Phase != model.PhaseFailed {
 		return
 	}

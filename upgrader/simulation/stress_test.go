@@ -83,7 +83,7 @@ func underStress(t *testing.T, n int, edit func(*rand.Rand, *scenario), script f
 			err := o.run(t, func() {
 				o.current = s.runs[0]
 				o.noteRun(o.current)
-				if o.begin(); o.Upgrade.Runs == 0 {
+				if o.begin(); o.Default().Runs == 0 {
 					o.fail("the start was refused: %s", o.options())
 				}
 				script(o)
@@ -97,7 +97,7 @@ func underStress(t *testing.T, n int, edit func(*rand.Rand, *scenario), script f
 }
 
 func (o *operator) expectCompletion() {
-	if o.settle(never); o.Upgrade == nil || !o.upgradeOver() {
+	if o.settle(never); o.Default() == nil || !o.upgradeOver() {
 		o.fail("the upgrade needs the operator")
 	}
 }
@@ -157,7 +157,7 @@ func TestStress_OldBinaryWhileMigrating(t *testing.T) {
 		s.voters = 3
 		s.runs[0].victim = 0
 	}, func(o *operator) {
-		o.settle(func() bool { return o.Upgrade.Phase == model.PhaseMigrating })
+		o.settle(func() bool { return o.Default().Phase == model.PhaseMigrating })
 		o.harass(o.rng.IntN(30), 0)
 		o.cause("old disk")
 		o.expectCompletion()
@@ -169,10 +169,10 @@ func TestStress_RollbackWithUndo(t *testing.T) {
 		withTwoMigrations(rng, s)
 		s.runs[0].options.Soak = new("1m")
 	}, func(o *operator) {
-		o.settle(func() bool { return len(o.Upgrade.Moved) > 0 })
+		o.settle(func() bool { return len(o.Default().Moved) > 0 })
 		o.stress.failures = o.rng.IntN(12)
 		o.harass(o.rng.IntN(30), 1, "crash", "election")
-		if len(o.Upgrade.Moved) == 0 {
+		if len(o.Default().Moved) == 0 {
 			o.fail("there is no migration to undo")
 		}
 		o.cause("rollback")
@@ -214,7 +214,7 @@ func TestStress_RollbackAtManySizes(t *testing.T) {
 				s.runs[0].migrations = nil
 				s.runs[0].options.HoldAfter = 1 + rng.IntN(size-2)
 			}, func(o *operator) {
-				if o.settle(never); o.Upgrade.Paused == nil {
+				if o.settle(never); o.Default().Paused == nil {
 					o.fail("hold-after did not pause the upgrade")
 				}
 				o.cause("rollback")

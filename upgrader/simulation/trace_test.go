@@ -73,7 +73,7 @@ func change[T ~string](name string, from, to T) string {
 }
 
 func (w *world) noteCommand(by string, op fsm.Op, before state, refusal error) {
-	maintenance := change("maintenance", stepOf(before.Maintenance), stepOf(w.Maintenance))
+	maintenance := change("maintenance", stepOf(before.OldestMaintenance()), stepOf(w.OldestMaintenance()))
 	if !traced(op) || op == fsm.OpMaintenanceStep && maintenance == "" { // only its reason has changed
 		return
 	}
@@ -91,7 +91,7 @@ func (w *world) noteCommand(by string, op fsm.Op, before state, refusal error) {
 			words = append(words, fmt.Sprintf("%d/%d", j.Done, j.Total))
 		}
 	}
-	if old, up := before.Record(), w.Record(); up != nil && (old == nil || old.ID != up.ID) {
+	if old, up := before.record(), w.record(); up != nil && (old == nil || old.ID != up.ID) {
 		words = append(words, "record", subjectOf(up), up.Archive.Version, string(up.Phase))
 	} else if up != nil {
 		blamed := before.Cluster.FailedBefore(up.Archive) == "" && w.Cluster.FailedBefore(up.Archive) != ""

@@ -52,6 +52,12 @@ type state struct {
 	jobs []model.Job
 }
 
+// record returns the default run, or else the release. It may be nil.
+func (s state) record() *model.Upgrade { return s.OrRelease(s.Default()) }
+
+// job returns the current migration job of that run, or nil.
+func (s state) job() *model.Job { return s.JobOf(s.record()) }
+
 // member is the part of a member that outlasts its processes.
 type member struct {
 	id, dir   string

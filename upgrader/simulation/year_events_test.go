@@ -35,7 +35,7 @@ func (y *year) offFor(m *member, meanwhile func()) {
 // crash cuts a host's power, so that its daemon cannot tidy its directory.
 func (y *year) crash(m *member) {
 	y.note(m.id, "crashes")
-	for _, up := range y.Runs() {
+	for _, up := range y.Runs {
 		if spec.Baking(up) {
 			y.crashes[up.ID+m.id]++
 		}
@@ -182,7 +182,7 @@ func (y *year) ignoreUnproven() {
 }
 
 func (y *year) stopRuns() {
-	for _, up := range y.Runs() {
+	for _, up := range y.Runs {
 		if !up.Completed {
 			y.steer("stop", up.ID)
 		}

@@ -138,7 +138,7 @@ var holdStories = map[string]yearStory{
 		y.inIncident("slow", func() {
 			y.unheard(y.quietWeek)
 			y.wantCall()
-			y.undo(y.Upgrade.ID)
+			y.undo(y.Default().ID)
 		})
 		y.want(y.members, "tool3=0")
 		y.midweek(func() {})
@@ -176,7 +176,7 @@ var holdStories = map[string]yearStory{
 	"waiver of a bake that ends before a lost route counts": {"", func(y *year) {
 		y.release("tool4", losesRoute)
 		y.skipTo(y.nextOpening().Add(-2 * time.Second))
-		y.until("the bake stands", func() bool { return y.Upgrade != nil && y.Upgrade.Bake != nil && y.Upgrade.Bake.Wait != nil })
+		y.until("the bake stands", func() bool { return y.Default() != nil && y.Default().Bake != nil && y.Default().Bake.Wait != nil })
 		y.approveEarly(true)
 		y.stopRuns()
 		y.unheard(y.window)

@@ -156,7 +156,7 @@ func (y *year) approveList(up *model.Upgrade, now bool) (news bool) {
 
 // approveEarly approves the runs that bake, without a call.
 func (y *year) approveEarly(now bool) {
-	for _, up := range y.Runs() {
+	for _, up := range y.Runs {
 		if spec.Baking(up) && up.Bake != nil && (now || y.judge.optionsOf(up).RequireApproval) {
 			y.approveList(up, now)
 		}

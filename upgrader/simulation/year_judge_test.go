@@ -165,7 +165,7 @@ func (j *judge) checkTurn(up *model.Upgrade, m *member) {
 
 // checkInstall is called before a host installs the updates of its turn.
 func (j *judge) checkInstall(m *member, changes []model.PackageChange) {
-	runs := j.w.Runs()
+	runs := j.w.Runs
 	i := slices.IndexFunc(runs, func(up *model.Upgrade) bool { return up.TurnOf(m.id) != nil })
 	if i < 0 {
 		j.w.fail("%s installs without a turn", m.id)
@@ -287,7 +287,7 @@ func (j *judge) endsBake(up *model.Upgrade, first *member, name string) string {
 		return ""
 	}
 	isIt := func(one model.PackageChange) bool { return one.Name == name && number(one.To) == n }
-	for _, other := range j.w.Runs() {
+	for _, other := range j.w.Runs {
 		if other.Status() != "working" || other.Archive.Hosts == nil {
 			continue
 		}

@@ -142,11 +142,11 @@ var proofStories = map[string]yearStory{
 	"withdrawn, and only one host can refresh": {"", func(y *year) {
 		y.quietWeek()
 		y.skipTo(y.nextOpening().Add(-2 * time.Second))
-		y.until("the end of the bake", func() bool { return y.Upgrade.Bake.Over })
+		y.until("the end of the bake", func() bool { return y.Default().Bake.Over })
 		y.withdraw("tool3")
-		y.until("a turn", func() bool { return y.Upgrade.Turn != nil })
+		y.until("a turn", func() bool { return y.Default().Turn != nil })
 		for _, m := range y.production() {
-			m.noRefresh = y.Upgrade.TurnOf(m.id) == nil
+			m.noRefresh = y.Default().TurnOf(m.id) == nil
 		}
 		y.pass(30 * time.Second)
 		y.want(y.production(), "tool3=0 libssl=1")
@@ -245,7 +245,7 @@ var proofStories = map[string]yearStory{
 		})
 		y.release("tool4", "")
 		y.skipTo(y.nextOpening().Add(-2 * time.Second))
-		y.until("the catch-up", func() bool { return patch.Purpose(y.Upgrade) == model.PatchCatchUp })
+		y.until("the catch-up", func() bool { return patch.Purpose(y.Default()) == model.PatchCatchUp })
 		y.ask("schedule off", func(p *process) error { return checkedHosts(p).RemoveSchedule(p.ctx, admin) })
 		y.waitFor(30 * time.Second)
 		y.want([]*member{late}, "tool3=1 tool4=0")
@@ -316,7 +316,7 @@ var proofStories = map[string]yearStory{
 	"downgrade of a suspect": {"allow", func(y *year) {
 		y.release("tool4", regresses)
 		y.window()
-		id := y.Upgrade.ID
+		id := y.Default().ID
 		y.unheard(func() { y.midweek(func() { y.pass(30 * time.Second) }) })
 		for _, m := range y.staging() {
 			y.downgrade(m, "tool4")
@@ -359,8 +359,8 @@ var proofStories = map[string]yearStory{
 		y.offFor(late, y.window)
 		y.midweek(func() { y.pass(reportTime) })
 		y.skipTo(y.nextOpening().Add(-2 * time.Second))
-		y.until("the catch-up", func() bool { return patch.Purpose(y.Upgrade) == model.PatchCatchUp })
-		y.whilePaused(y.Upgrade.ID, func() {
+		y.until("the catch-up", func() bool { return patch.Purpose(y.Default()) == model.PatchCatchUp })
+		y.whilePaused(y.Default().ID, func() {
 			y.archive["libssl"][1].defect = regresses
 			y.showDefects(y.members[3])
 		})

@@ -56,12 +56,12 @@ func (y *year) wantUndoAdvice(id string, texts ...string) {
 
 // bake returns the bake of the open patch.
 func (y *year) bake() model.Bake {
-	i := slices.IndexFunc(y.Runs(), spec.Baking)
-	if i < 0 || y.Runs()[i].Bake == nil {
+	i := slices.IndexFunc(y.Runs, spec.Baking)
+	if i < 0 || y.Runs[i].Bake == nil {
 		y.fail("no run bakes: %v", y.describeRuns())
 		return model.Bake{}
 	}
-	return *y.Runs()[i].Bake
+	return *y.Runs[i].Bake
 }
 
 func (y *year) status() (status model.Patching) {
@@ -220,7 +220,7 @@ var yearStories = map[string]yearStory{
 	"plan of an undo with an ill host": {"", func(y *year) {
 		y.release("db", "")
 		y.quietWeek()
-		id := y.Upgrade.ID
+		id := y.Default().ID
 		y.window()
 		y.members[1].broken = true
 		y.members[1].instances[0].flaw = unhealthy
@@ -235,7 +235,7 @@ var yearStories = map[string]yearStory{
 		y.window()
 		y.midweek(func() {
 			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
-			y.undo(y.Upgrade.ID)
+			y.undo(y.Default().ID)
 		})
 		y.want(y.members, "tool3=0 libssl=0")
 		y.wantWithheld("tool3")
@@ -268,7 +268,7 @@ var yearStories = map[string]yearStory{
 	"undo after the bake, with a host off": {"undo", func(y *year) {
 		y.members[4].notEnabled = true
 		y.quietWeek()
-		id := y.Upgrade.ID
+		id := y.Default().ID
 		y.window()
 		y.members[4].notEnabled = false
 		y.midweek(func() {
@@ -282,7 +282,7 @@ var yearStories = map[string]yearStory{
 	}},
 	"undo of a host that is off": {"undo", func(y *year) {
 		y.quietWeek()
-		id := y.Upgrade.ID
+		id := y.Default().ID
 		y.window()
 		y.midweek(func() {
 			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
@@ -330,7 +330,7 @@ var yearStories = map[string]yearStory{
 	"plan of an undo after a catch-up": {"", func(y *year) {
 		y.members[4].notEnabled = true
 		y.quietWeek()
-		id := y.Upgrade.ID
+		id := y.Default().ID
 		y.quietWeek()
 		y.members[4].notEnabled = false
 		y.window()
@@ -351,9 +351,9 @@ var yearStories = map[string]yearStory{
 	"regression after the patch has ended": {"undo", func(y *year) {
 		y.release("db", "")
 		y.quietWeek()
-		id := y.Upgrade.ID
+		id := y.Default().ID
 		y.window()
-		y.startRun(model.HostRun{Patch: true, Undo: true, UndoOf: y.Upgrade.ID, Reboot: model.RebootIfNeeded}, "")
+		y.startRun(model.HostRun{Patch: true, Undo: true, UndoOf: y.Default().ID, Reboot: model.RebootIfNeeded}, "")
 		if !strings.Contains(fmt.Sprint(y.refusal), "theseus run undo "+target.Short(id)) {
 			y.fail("the undo of an empty patch gives %v", y.refusal)
 		}
@@ -406,7 +406,7 @@ var yearStories = map[string]yearStory{
 	"urgent fix beside a lost route": {"patch", func(y *year) {
 		y.release("tool4", losesRoute)
 		y.window()
-		y.steer("stop", y.Upgrade.ID)
+		y.steer("stop", y.Default().ID)
 		y.urgentFix("libdb")
 		y.want(y.production(), "libdb=1 tool4=0")
 	}},
@@ -556,7 +556,7 @@ var yearStories = map[string]yearStory{
 		m := y.members[4]
 		y.until("the reboot", func() bool { return m.versions[kernel] == 1 && m.process == nil })
 		y.powerOff(m, offTime)
-		y.until("the end of the deadline", func() bool { return y.Upgrade.Member(m.id).Overdue })
+		y.until("the end of the deadline", func() bool { return y.Default().Member(m.id).Overdue })
 		y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, m.id, admin) })
 		y.waitFor(time.Minute)
 		y.want(y.staging(), "tool4=1") // the schedule goes on while that host is off

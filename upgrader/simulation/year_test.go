@@ -189,7 +189,7 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 		}
 		y.listen()
 		called := len(y.commands) > commands || y.approved.After(moved) || slices.ContainsFunc(y.open, y.mayBeStale)
-		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil || called {
+		if slices.ContainsFunc(y.Runs, busy) || y.leader == nil || called {
 			moved = time.Now()
 		}
 		return time.Since(moved) > 4*time.Second

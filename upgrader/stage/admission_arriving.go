@@ -63,11 +63,12 @@ func (c *Admission) checkEarly(proof staging.Proof, exclude []string) error {
 // recorded reports whether the package seems to be the one already on record. Uploading that package again
 // is not an error.
 func recorded(p ledger.Picture, facts staging.Facts) bool {
-	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images) && service.SameBuilds(p.Upgrade.Archive.Services, facts.Services)
+	up := p.Default()
+	return up != nil && maps.Equal(up.Archive.Images, facts.Images) && service.SameBuilds(up.Archive.Services, facts.Services)
 }
 
 // upgradePending reports whether an uncompleted upgrade may still change the cluster version.
 func upgradePending(p ledger.Picture) bool {
 	unfinished := func(up *model.Upgrade) bool { return up != nil && !up.Completed }
-	return unfinished(p.Upgrade) || unfinished(p.Release)
+	return unfinished(p.Default()) || unfinished(p.Release)
 }

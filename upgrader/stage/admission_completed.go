@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -22,10 +23,7 @@ func (c *Admission) Completed(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		up := p.Upgrade
-		if up == nil {
-			up = p.Release
-		}
+		up := cmp.Or(p.Default(), p.Release)
 		if up == nil || up.Phase != model.PhaseFinished || up.Completed {
 			return nil
 		}

@@ -95,7 +95,7 @@ func ownBuild(p ledger.Picture, a model.Archive) bool {
 	if !release.Same(p.Cluster.Version, a.Version) {
 		return false
 	}
-	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
+	for _, up := range []*model.Upgrade{p.Own(), p.Release} {
 		if up != nil && up.Completed && maps.Equal(up.Archive.Images, a.Images) {
 			return true
 		}

@@ -165,7 +165,7 @@ const deletionLimit = 10 * time.Second
 // inTheWay returns the run that a new package would replace or must wait for, or nil. A package may be staged beside a
 // patch, a reboot or a restart that rests, or that has selected its hosts.
 func inTheWay(p ledger.Picture) *model.Upgrade {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if !fsm.Keyed(p.Cluster.Level, up) || !up.Options.Beside() && (up.Status() != "working" || p.Active(up, time.Now())) {
 			return up
 		}
@@ -181,15 +181,15 @@ func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 	for {
 		changed := r.Records.Changed()
 		p, err := r.Look()
-		p = p.For(inTheWay(p))
-		if err != nil || p.Upgrade == nil || !p.Upgrade.Stop {
+		up := inTheWay(p)
+		if err != nil || up == nil || !up.Stop {
 			return p, err
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
 			return p, model.Problemf(model.Conflict, "%s is being deleted, and its package too, as soon as the current step has ended: "+
-				"stage again when `theseus system upgrade status` shows no upgrade any more", kind.Of(p.Upgrade).Name(p.Upgrade.Archive))
+				"stage again when `theseus system upgrade status` shows no upgrade any more", kind.Of(up).Name(up.Archive))
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 	if err != nil {
 		return false, err
 	}
-	switch up, s := p.Upgrade, p.Staging; {
+	switch up, s := inTheWay(p), p.Staging; {
 	case s != nil && s.Archive.Digest == digest:
 		return true, r.await(ctx, s.ID)
 	case s != nil:

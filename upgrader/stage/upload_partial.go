@@ -59,7 +59,7 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 		all = append(all, p.Staging.Archive)
 	}
 	// A package must be uploaded again if it is about to be deleted, or if some hosts have missed it.
-	if up := p.Upgrade; up != nil && !up.Stop && !service.MissesHosts(up, p.Members) {
+	if up := p.Default(); up != nil && !up.Stop && !service.MissesHosts(up, p.Members) {
 		all = append(all, up.Archive)
 	}
 	return all
@@ -181,7 +181,7 @@ func (r *Receiver) Sweep(_ context.Context, p ledger.Picture) error {
 	}
 	for _, one := range all {
 		why := ""
-		if p.Upgrade != nil && hasDigest(one.Digest, p.Upgrade.Archive.Digest) {
+		if up := p.Own(); up != nil && hasDigest(one.Digest, up.Archive.Digest) {
 			why = "it is staged"
 		}
 		if time.Since(one.Touched) > partialTTL {

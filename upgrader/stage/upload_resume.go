@@ -63,8 +63,8 @@ func (r *Receiver) alreadyStaged(ctx context.Context, digest string) (size int64
 	if there, err = r.attach(ctx, digest); !there || err != nil {
 		return 0, there, err
 	}
-	if p, err = r.Look(); err == nil && p.Upgrade != nil {
-		size = p.Upgrade.Archive.Size
+	if p, err = r.Look(); err == nil && p.Default() != nil {
+		size = p.Default().Archive.Size
 	}
 	return size, true, err
 }

@@ -34,7 +34,7 @@ func TestStage_OverLimitLeavesNothing(t *testing.T) {
 func TestArchivesOf_StoppedUpgrade(t *testing.T) {
 	for stop, want := range map[bool]int{false: 1, true: 0} {
 		up := &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Digest: "d"}, Stop: stop}
-		if got := archivesOf(ledger.Picture{Upgrade: up}); len(got) != want {
+		if got := archivesOf(ledger.Picture{Runs: []*model.Upgrade{up}}); len(got) != want {
 			t.Errorf("stop %t: the cluster claims to have %d packages, want %d", stop, len(got), want)
 		}
 	}

@@ -125,9 +125,9 @@ func (r *Receiver) await(ctx context.Context, id string) error {
 	}
 }
 
-// outcome returns nil if the staging with that ID succeeded and is now the staged upgrade.
+// outcome returns nil if the staging with that ID succeeded and is now on record.
 func outcome(p ledger.Picture, id string) error {
-	if p.Upgrade != nil && p.Upgrade.ID == id {
+	if p.ByID(id) != nil {
 		return nil
 	}
 	return model.Problemf(model.Conflict, "the staging was dropped: the upload was refused, or it was unstaged")

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write the golden files")
 func TestEndings_Screens(t *testing.T) {
 	endings.Each(t, func(t *testing.T, name string, e endings.Ending[ledger.Picture]) {
 		e.Picture.Calls = e.Patching.Calls
-		profile := report.Profile(e.Picture)
+		profile := report.Profile(e.Picture, e.Picture.Default())
 		profile.Params["calls"] = e.Patching.Calls
 		screen := rendered(t, "table", run.WhyTable, profile)
 		endings.WantGolden(t, name, screen, *update)

@@ -23,7 +23,7 @@ func (c *Config) HasTurn(up *model.Upgrade) bool {
 
 // TurnRun returns the run of services or hosts in which this member has a turn, or nil.
 func (c *Config) TurnRun(p ledger.Picture) *model.Upgrade {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if c.HasTurn(up) {
 			return up
 		}

@@ -129,7 +129,9 @@ func newRig(t *testing.T, records *fsm.Rehearsal) *Rig {
 }
 
 // Picture returns the records as a task of the turn sees them.
-func (r *Rig) Picture() ledger.Picture { return ledger.Picture{Upgrade: r.Up, Members: r.Members} }
+func (r *Rig) Picture() ledger.Picture {
+	return ledger.Picture{Runs: []*model.Upgrade{r.Up}, Members: r.Members}
+}
 
 // Must fails the test at an error.
 func (r *Rig) Must(err error) {

@@ -72,7 +72,7 @@ func TestAfterStart_RunsInPatchAndReboot(t *testing.T) {
 		w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n1"})
 		w.expectMaintenance(model.MaintenanceExiting, "after-start failed")
 		w.host("n1").fails["after-start"], w.story = 0, nil
-		w.until(func() bool { return w.picture.Maintenance == nil })
+		w.until(func() bool { return w.picture.OldestMaintenance() == nil })
 		w.expectStory("n1", "after-start@old undrain@old")
 	})
 }

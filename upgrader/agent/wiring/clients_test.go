@@ -193,8 +193,8 @@ func TestClients_LostAfterPatch(t *testing.T) {
 		broken = true
 		w.wait(5 * time.Minute)
 		expect(w, "logins of an idle host", w.host("n2").login.failed, 0)
-		undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
-		suspects := w.host("n1").current.agent.Patching.PresentSuspects(w.t.Context(), undo)
+		p, undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
+		suspects := w.host("n1").current.agent.Patching.PresentSuspects(w.t.Context(), p, undo)
 		expect(w, "suspects", strings.Join(system.NamesOf(suspects), " "), "db")
 	})
 }
@@ -415,8 +415,8 @@ func TestClients_PlanOfUndo(t *testing.T) {
 			w.runOnHosts(patchHosts)
 			w.leaders = []string{"n1"}
 			broken = true
-			undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
-			plan := w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), undo)
+			p, undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
+			plan := w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), p, undo)
 			w.wait(time.Minute)
 			expect(w, "first host", plan.Hosts[0].Name, "n1")
 			expect(w, "healthy", w.healthy("n1"), true)

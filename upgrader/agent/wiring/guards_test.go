@@ -150,7 +150,7 @@ func worldFor(w *world, path string) *member {
 }
 
 func (w *world) told() string {
-	if m := w.picture.Maintenance; m != nil {
+	if m := w.picture.OldestMaintenance(); m != nil {
 		return m.Why
 	}
 	return strings.Join(w.upgrade().Transcript, "\n") + w.upgrade().Wait.Why
@@ -236,7 +236,7 @@ func TestGuards_EveryEnding(t *testing.T) {
 				begin(w)
 				w.wait(40 * time.Second)
 				w.noQuorum, n2.sick, w.host("n3").sick = false, false, false
-				if w.picture.Maintenance != nil {
+				if w.picture.OldestMaintenance() != nil {
 					w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"})
 				}
 				w.wait(40 * time.Second)

@@ -8,15 +8,28 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/agent/wiring"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// proposing returns the records with a patch or a reboot that has not started.
-func (w *world) proposing(order model.HostRun) ledger.Picture {
+// proposing returns the records with a patch or a reboot that has not started, and that run.
+func (w *world) proposing(order model.HostRun) (ledger.Picture, *model.Upgrade) {
 	p, up := w.picture, w.stagedOnHosts(order)
-	p.Upgrade = &up
+	p.Runs = []*model.Upgrade{&up}
 	w.publish()
-	return p
+	return p, &up
+}
+
+// findingsFor describes the findings of a for the start of a patch or a reboot.
+func (w *world) findingsFor(a *wiring.Agent, order model.HostRun) string {
+	p, up := w.proposing(order)
+	return describeFindings(a.Executor.Findings(w.t.Context(), p, up, w.options))
+}
+
+// planOfPatch returns the plan that a makes for a patch.
+func (w *world) planOfPatch(a *wiring.Agent) model.HostPlan {
+	p, up := w.proposing(patchHosts)
+	return a.Patching.PlanHosts(w.t.Context(), p, up)
 }
 
 func describeFindings(found []model.Finding) string {
@@ -44,7 +57,7 @@ func TestFindings_Hosts(t *testing.T) {
 	} {
 		run(t, name, 3, func(w *world) {
 			c.change(w, w.host("n2"))
-			expect(w, "findings", describeFindings(w.host("n1").current.agent.Executor.Findings(w.t.Context(), w.proposing(patchHosts), w.options)), c.want)
+			expect(w, "findings", w.findingsFor(w.host("n1").current.agent, patchHosts), c.want)
 		})
 	}
 }
@@ -53,8 +66,8 @@ func TestFindings_RebootWouldLoseQuorum(t *testing.T) {
 	for voters, want := range map[int]string{1: "", 2: "soft quorum"} {
 		run(t, fmt.Sprint(voters), voters, func(w *world) {
 			a := w.host("n1").current.agent
-			expect(w, "reboot", describeFindings(a.Executor.Findings(w.t.Context(), w.proposing(rebootHosts), w.options)), want)
-			expect(w, "no reboot", describeFindings(a.Executor.Findings(w.t.Context(), w.proposing(model.HostRun{Patch: true, Reboot: model.RebootNever}), w.options)), "")
+			expect(w, "reboot", w.findingsFor(a, rebootHosts), want)
+			expect(w, "no reboot", w.findingsFor(a, model.HostRun{Patch: true, Reboot: model.RebootNever}), "")
 		})
 	}
 }
@@ -64,7 +77,7 @@ func TestPlanHosts_LeaderLast(t *testing.T) {
 		w.leaders, w.host("n2").system.harmless, w.host("n3").system.needsReboot = []string{"n1"}, true, true
 		w.without("hand-over")
 		a := w.host("n1").current.agent
-		plan, got := a.Patching.PlanHosts(w.t.Context(), w.proposing(patchHosts)), ""
+		plan, got := w.planOfPatch(a), ""
 		for _, h := range plan.Hosts {
 			got += fmt.Sprintln(h.Name, len(h.Packages), h.Restart, h.Reboot, h.Leads)
 		}
@@ -72,7 +85,7 @@ func TestPlanHosts_LeaderLast(t *testing.T) {
 		expect(w, "findings", describeFindings(plan.Findings), "advice leader n1")
 
 		w.host("n2").errs["Freeze"] = errors.New("apt-get update failed")
-		plan = a.Patching.PlanHosts(w.t.Context(), w.proposing(patchHosts))
+		plan = w.planOfPatch(a)
 		expect(w, "findings after a failure", describeFindings(plan.Findings), "hard packages n2")
 		expect(w, "hosts after a failure", len(plan.Hosts), 0)
 	})

@@ -30,7 +30,7 @@ func (w *world) failPatch() {
 }
 
 func (w *world) planFindings() []model.Finding {
-	return w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), w.proposing(patchHosts)).Findings
+	return w.planOfPatch(w.host("n1").current.agent).Findings
 }
 
 func (w *world) patchAgain(id string) {

@@ -15,15 +15,15 @@ func (w *world) enter(name string, stop bool) {
 
 func (w *world) awaitEntered() {
 	w.t.Helper()
-	w.until(func() bool { return w.picture.Maintenance.Step == model.MaintenanceEntered })
+	w.until(func() bool { return w.picture.OldestMaintenance().Step == model.MaintenanceEntered })
 }
 
 // expectMaintenance lets half a minute pass, and checks the step and the reason for waiting.
 func (w *world) expectMaintenance(step model.MaintenanceStep, why string) {
 	w.t.Helper()
 	w.wait(30 * time.Second)
-	expect(w, "step", w.picture.Maintenance.Step, step)
-	w.expectText("reason for waiting", w.picture.Maintenance.Why, why)
+	expect(w, "step", w.picture.OldestMaintenance().Step, step)
+	w.expectText("reason for waiting", w.picture.OldestMaintenance().Why, why)
 }
 
 func TestMaintenance_EnterAndExit(t *testing.T) {
@@ -34,7 +34,7 @@ func TestMaintenance_EnterAndExit(t *testing.T) {
 		w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n3"})
 		w.expectMaintenance(model.MaintenanceExiting, "db is not healthy")
 		w.host("n3").sick = false
-		w.until(func() bool { return w.picture.Maintenance == nil })
+		w.until(func() bool { return w.picture.OldestMaintenance() == nil })
 		expect(w, "story", strings.ReplaceAll(strings.Join(w.events("n3"), " "), "safe-to-stop@old ", ""), "drain@old hand-over@old stop start undrain@old")
 	})
 }
@@ -95,7 +95,7 @@ func TestMaintenance_ExplainsOnlyItsOwnChanges(t *testing.T) {
 		w.awaitEntered()
 		n3.system.installed = false
 		w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n3"})
-		w.until(func() bool { return w.picture.Maintenance == nil })
+		w.until(func() bool { return w.picture.OldestMaintenance() == nil })
 		var by []string
 		err := n3.current.agent.Inventory.Records.View(func(v *fsm.View) error {
 			return v.EachHostChange("", func(string, []byte) bool { return true }, func(_ string, c model.HostChange) error {

@@ -100,8 +100,8 @@ func TestOwnTest_OrdersUndo(t *testing.T) {
 		w.runOnHosts(patchHosts)
 		w.leaders = []string{"n1"}
 		broken = true
-		undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
-		plan := w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), undo)
+		p, undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
+		plan := w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), p, undo)
 		expect(w, "first host", plan.Hosts[0].Name, "n1")
 	})
 }

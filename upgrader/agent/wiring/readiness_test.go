@@ -62,7 +62,7 @@ func TestFindings(t *testing.T) {
 			}
 			var found []string
 			var last string
-			for _, f := range w.host("n1").current.agent.Executor.Findings(w.t.Context(), w.picture, w.options) {
+			for _, f := range w.host("n1").current.agent.Executor.Findings(w.t.Context(), w.picture, w.picture.Default(), w.options) {
 				found, last = append(found, strings.TrimSpace(fmt.Sprint(f.Severity, " ", f.Name, " ", f.Member))), f.String()
 			}
 			expect(w, "findings", strings.Join(found, ", "), c.want)
@@ -76,7 +76,7 @@ func TestFindings_ListDependentUnits(t *testing.T) {
 		w.host("n1").inspection.Companions = []string{"exporter"}
 		w.host("n3").inspection.Companions = []string{"exporter"}
 		w.stage()
-		expect(w, "lines", fmt.Sprint(w.host("n2").current.agent.Services.Companions(w.picture)), "[on n1, n3 these units stop and start with db: exporter]")
+		expect(w, "lines", fmt.Sprint(w.host("n2").current.agent.Services.Companions(w.picture, w.picture.Default())), "[on n1, n3 these units stop and start with db: exporter]")
 	})
 }
 

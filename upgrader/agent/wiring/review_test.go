@@ -110,7 +110,9 @@ func TestConfirm_WaitsForMember(t *testing.T) {
 func TestUnhealthyInstances_ListedWithReason(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.soak(time.Minute)
-		unwell := func() string { return fmt.Sprint(w.host("n1").current.agent.Services.Unwell(w.t.Context(), w.picture)) }
+		unwell := func() string {
+			return fmt.Sprint(w.host("n1").current.agent.Services.Unwell(w.t.Context(), w.picture, w.picture.Default()))
+		}
 		expect(w, "unwell", unwell(), "map[]")
 		w.host("n2").sick, w.host("n3").silent = true, true
 		expect(w, "unwell", unwell(), "map[n2:db on n2: refused; the log of n2 ends with \"oops\" n3:db on n3: its member does not answer]")
@@ -134,6 +136,6 @@ func TestUnhealthyInstances_OmitExcludedHost(t *testing.T) {
 		w.options.Exclude = []string{"n2"}
 		w.host("n2").crash(time.Hour)
 		w.soak(time.Minute)
-		expect(w, "unwell", len(w.host("n1").current.agent.Services.Unwell(w.t.Context(), w.picture)), 0)
+		expect(w, "unwell", len(w.host("n1").current.agent.Services.Unwell(w.t.Context(), w.picture, w.picture.Default())), 0)
 	})
 }

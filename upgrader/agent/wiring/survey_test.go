@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/drive"
 )
 
@@ -16,9 +17,9 @@ func TestSurvey_ResultUsedOnceAndOnlyIfFresh(t *testing.T) {
 	}{"fresh": {1500 * time.Millisecond, true}, "old": {4 * time.Second, false}} {
 		run(t, name, 1, func(w *world) {
 			p, up := w.picture, w.staged()
-			up.Pass, p.Upgrade = "db", &up
+			up.Pass, p.Runs = "db", []*model.Upgrade{&up}
 			pending := func() bool {
-				_, err := w.host("n1").current.agent.Executor.Survey(w.t.Context(), p)
+				_, err := w.host("n1").current.agent.Executor.Survey(w.t.Context(), p, p.Default())
 				return errors.Is(err, drive.ErrPending)
 			}
 			w.threshold, w.host("n1").sick = 2, true // the survey takes two probes, a second apart

@@ -235,7 +235,7 @@ func TestMaintenance_ExitComparesHost(t *testing.T) {
 				expect(w, "undrains", w.hostsOf("undrain@old"), "")
 				w.must(fsm.OpHostGiveUp, fsm.HostRef{Member: "n2"})
 			}
-			w.until(func() bool { return w.picture.Maintenance == nil && w.hostsOf("undrain@old") == "n2" })
+			w.until(func() bool { return w.picture.OldestMaintenance() == nil && w.hostsOf("undrain@old") == "n2" })
 		})
 	}
 }
@@ -260,10 +260,10 @@ func TestMaintenance_BackInServiceIsReported(t *testing.T) {
 		w.host("n2").pid = "restarted"
 		w.expectMaintenance(model.MaintenanceEntered, "must not be taken down yet: db is not healthy on n1")
 		expect(w, "drains", w.hostsOf("drain@old"), "n2")
-		expect(w, "serving", w.picture.Maintenance.Serving, true)
+		expect(w, "serving", w.picture.OldestMaintenance().Serving, true)
 		w.host("n1").sick = false
 		w.expectMaintenance(model.MaintenanceEntered, "")
-		expect(w, "serving", w.picture.Maintenance.Serving, false)
+		expect(w, "serving", w.picture.OldestMaintenance().Serving, false)
 		expect(w, "drains", w.hostsOf("drain@old"), "n2 n2")
 	})
 }
@@ -273,9 +273,9 @@ func TestPlanHosts_FindingsOfServices(t *testing.T) {
 		w.leaders = nil
 		failsCheck(w.host("n2"))
 		p, up := w.picture, w.stagedOnHosts(patchHosts)
-		p.Upgrade = &up
+		p.Runs = []*model.Upgrade{&up}
 		w.publish()
-		found := fmt.Sprint(w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), p).Findings)
+		found := fmt.Sprint(w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), p, p.Default()).Findings)
 		w.expectText("findings", found, "n2: db is not ready for a restart: check failed")
 		w.expectText("findings", found, "no instance of db is its leader")
 	})

@@ -207,7 +207,7 @@ func (w *world) host(name string) *member {
 	return w.members[slices.IndexFunc(w.members, func(m *member) bool { return m.name == name })]
 }
 
-func (w *world) upgrade() *model.Upgrade { return w.picture.Upgrade }
+func (w *world) upgrade() *model.Upgrade { return w.picture.Default() }
 
 // without removes commands from the manifest.
 func (w *world) without(commands ...string) {

@@ -55,23 +55,22 @@ func (a *Agent) watchFirst(ctx context.Context, t *agent.Task) error {
 		if err != nil || up == nil || up.Bake == nil {
 			return cmp.Or(err, errors.New("the run no longer bakes"))
 		}
-		p = p.For(up)
 		ends := up.Bake.Passed >= spec.BakeTime(up.Options) && up.Paused == nil && rollout.InWindow(up.Options, time.Now())
-		ends = ends && !othersHeld(p)
-		present, err := a.consentOf(p)
+		ends = ends && !othersHeld(p, up)
+		present, err := a.consentOf(p, up)
 		if err != nil {
 			return err
 		}
-		if present == w.consent && !w.checkDue(p, ends) {
+		if present == w.consent && !w.checkDue(p, up, ends) {
 			continue
 		}
 		w.consent = present
-		found := w.check(ctx, p, ends)
-		t.Outcome = w.failure(ctx, p, found)
+		found := w.check(ctx, p, up, ends)
+		t.Outcome = w.failure(ctx, p, up, found)
 		if t.Outcome.Op != "" || ctx.Err() != nil {
 			break
 		}
-		well, err := w.record(ctx, p, found)
+		well, err := w.record(ctx, p, up, found)
 		if err != nil {
 			return err
 		}
@@ -83,7 +82,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *agent.Task) error {
 		if ends && well {
 			stop()
 			archive.Wait()
-			t.Outcome = a.endBake(ctx, p)
+			t.Outcome = a.endBake(ctx, p, up)
 			break
 		}
 	}
@@ -92,11 +91,11 @@ func (a *Agent) watchFirst(ctx context.Context, t *agent.Task) error {
 
 // check judges the first hosts. Probes and client checks write to the services' logs, so late in a bake most checks leave them out.
 // The last one does not, nor one that follows a fault.
-func (w *bakeWatch) check(ctx context.Context, p ledger.Picture, ends bool) []firstHost {
+func (w *bakeWatch) check(ctx context.Context, p ledger.Picture, up *model.Upgrade, ends bool) []firstHost {
 	last := ends && w.waiting.IsZero()
 	overdue := time.Since(w.asked) >= lateAskPolls*w.Poll
-	askServices := last || overdue || reportsFault(p) || w.monitor.WatchesClosely(p.Upgrade.Bake, w.began)
-	found := w.checkFirstHosts(ctx, p, askServices)
+	askServices := last || overdue || reportsFault(p, up) || w.monitor.WatchesClosely(up.Bake, w.began)
+	found := w.checkFirstHosts(ctx, p, up, askServices)
 	w.checked = time.Now()
 	switch {
 	case slices.ContainsFunc(found, func(h firstHost) bool { return h.Cause != "" }):
@@ -123,31 +122,30 @@ func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error 
 
 // checkDue reports whether to ask the first hosts, which costs each a look at all of its units. The longer the clock stands,
 // the less often they are asked.
-func (w *bakeWatch) checkDue(p ledger.Picture, ends bool) bool {
+func (w *bakeWatch) checkDue(p ledger.Picture, up *model.Upgrade, ends bool) bool {
 	every := InventoryPolls * w.Poll
-	switch whole := spec.BakeTime(p.Upgrade.Options); {
-	case len(w.faulty) > 0, spec.AwaitsApproval(p.Upgrade) && reportsFault(p):
+	switch whole := spec.BakeTime(up.Options); {
+	case len(w.faulty) > 0, spec.AwaitsApproval(up) && reportsFault(p, up):
 		return true
 	case !w.waiting.IsZero():
 		every = min(every, max(time.Since(w.waiting)/10, 2*bakePolls*w.Poll))
-	case ends || reportsFault(p):
+	case ends || reportsFault(p, up):
 		return true
-	case p.Upgrade.Bake.Passed < whole:
+	case up.Bake.Passed < whole:
 		every = min(every, max(whole/10, verdictPolls*w.Poll))
 	}
 	return time.Since(w.checked) >= every
 }
 
 // reportsFault reports whether a first host has reported an unhealthy instance.
-func reportsFault(p ledger.Picture) bool {
-	return slices.ContainsFunc(spec.FirstHosts(p.Upgrade), func(row model.Progress) bool {
+func reportsFault(p ledger.Picture, up *model.Upgrade) bool {
+	return slices.ContainsFunc(spec.FirstHosts(up), func(row model.Progress) bool {
 		return slices.ContainsFunc(p.Members[row.ID].Services, isUnhealthy)
 	})
 }
 
 // failure returns the command that halts the run, or the zero Action.
-func (w *bakeWatch) failure(ctx context.Context, p ledger.Picture, found []firstHost) rollout.Action {
-	up := p.Upgrade
+func (w *bakeWatch) failure(ctx context.Context, p ledger.Picture, up *model.Upgrade, found []firstHost) rollout.Action {
 	if len(found) == 0 {
 		const final = "all of its first hosts were removed from the cluster, so its versions are not proven"
 		return rollout.Action{Op: fsm.OpUpgradeMove,
@@ -157,24 +155,23 @@ func (w *bakeWatch) failure(ctx context.Context, p ledger.Picture, found []first
 	w.faulty = map[string]time.Time{}
 	for _, h := range found {
 		if len(h.crashes) > 1 {
-			return w.failBake(ctx, p, h.Member, "it has ended twice without a shutdown", blameQuestion{})
+			return w.failBake(ctx, p, up, h.Member, "it has ended twice without a shutdown", blameQuestion{})
 		}
 		if h.Cause != model.BakeFault {
 			continue
 		}
 		w.faulty[h.Member] = cmp.Or(before[h.Member], time.Now())
 		if time.Since(w.faulty[h.Member]) >= verdictPolls*w.Poll {
-			return w.failBake(ctx, p, h.Member, h.Why, h.faulty)
+			return w.failBake(ctx, p, up, h.Member, h.Why, h.faulty)
 		}
 	}
 	return rollout.Action{}
 }
 
 // record stops or starts the clock, and reports whether it runs on.
-func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstHost) (well bool, err error) {
-	up := p.Upgrade
+func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, up *model.Upgrade, found []firstHost) (well bool, err error) {
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Crashes: slices.Clone(up.Bake.Crashes)}}
-	waits := bakeWaits(p, slices.Concat(found, alertedHosts(p)))
+	waits := bakeWaits(p, up, slices.Concat(found, alertedHosts(p, up)))
 	unapproved, err := w.needsApproval(up)
 	if err != nil {
 		return false, err
@@ -220,7 +217,7 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 
 // bakeWaits returns the waits of the first hosts, beginning with the one that an operator can do the most about. A host that is
 // only disturbed has none beside another's, which is the likely cause.
-func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
+func bakeWaits(p ledger.Picture, up *model.Upgrade, found []firstHost) (all []model.BakeWait) {
 	causes := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed,
 		model.BakeAlertRepeated, model.BakeAlert}
 	for _, cause := range causes {
@@ -229,7 +226,7 @@ func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
 				continue
 			}
 			h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))
-			h.Since = waitingSince(p.Upgrade.Bake, cause)
+			h.Since = waitingSince(up.Bake, cause)
 			all = append(all, h.BakeWait)
 		}
 	}
@@ -246,13 +243,12 @@ func waitingSince(b *model.Bake, cause model.BakeCause) string {
 	return ledger.Stamp()
 }
 
-func (a *Agent) failBake(ctx context.Context, p ledger.Picture, id, why string, q blameQuestion) rollout.Action {
-	up := p.Upgrade
+func (a *Agent) failBake(ctx context.Context, p ledger.Picture, up *model.Upgrade, id, why string, q blameQuestion) rollout.Action {
 	reason := "during the bake: " + ledger.Brief(errors.New(why))
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Member: id, Reason: reason,
 		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}
 	if patch.Updates(up) {
-		blame, err := a.blameBake(ctx, p, id, q)
+		blame, err := a.blameBake(ctx, p, up, id, q)
 		if err != nil { // the clock stands for the fault, which calls a person after the deadline
 			a.Log.Warn("could not find the suspects of a fault in a bake; retrying", "host", p.Members[id].Name, "error", err)
 			return rollout.Action{}

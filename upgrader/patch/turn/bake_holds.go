@@ -14,13 +14,13 @@ import (
 // This file applies blackouts, alerts and approvals to a bake.
 
 // alertedHosts returns the first hosts whose clock an alert stops, whatever else is wrong with them.
-func alertedHosts(p ledger.Picture) (all []firstHost) {
-	for _, h := range p.HoldsOf(p.Upgrade, time.Now()) {
+func alertedHosts(p ledger.Picture, up *model.Upgrade) (all []firstHost) {
+	for _, h := range p.HoldsOf(up, time.Now()) {
 		cause := model.BakeAlert
 		if h.Cause == model.WaitAlertRepeated {
 			cause = model.BakeAlertRepeated
 		}
-		for _, row := range spec.FirstHosts(p.Upgrade) {
+		for _, row := range spec.FirstHosts(up) {
 			listed := slices.ContainsFunc(all, func(other firstHost) bool { return other.Member == row.ID && other.Cause == cause })
 			if slices.Contains(h.First, row.ID) && !listed {
 				all = append(all, firstHost{BakeWait: model.BakeWait{Member: row.ID, Cause: cause, Why: "it is held until " + h.Why}})
@@ -31,13 +31,13 @@ func alertedHosts(p ledger.Picture) (all []firstHost) {
 }
 
 // othersHeld reports whether none of the waiting hosts could begin. The first hosts are then watched on, as in a closed window.
-func othersHeld(p ledger.Picture) bool {
+func othersHeld(p ledger.Picture, up *model.Upgrade) bool {
 	var held []string
-	for _, h := range p.HoldsOf(p.Upgrade, time.Now()) {
+	for _, h := range p.HoldsOf(up, time.Now()) {
 		held = append(held, h.Hosts...)
 	}
 	free := func(row model.Progress) bool { return row.Step == model.StepWaiting && !slices.Contains(held, row.ID) }
-	return !slices.ContainsFunc(p.Upgrade.Members, free)
+	return !slices.ContainsFunc(up.Members, free)
 }
 
 // consent is the state of a run's alerts and approvals. When it changes, the watch looks at once.
@@ -48,9 +48,8 @@ type consent struct {
 	waived     bool // a person has waived the bake of one of its updates
 }
 
-func (a *Agent) consentOf(p ledger.Picture) (consent, error) {
-	up := p.Upgrade
-	alerted := alertedHosts(p)
+func (a *Agent) consentOf(p ledger.Picture, up *model.Upgrade) (consent, error) {
+	alerted := alertedHosts(p, up)
 	return fsm.Read(a.Records, func(v *fsm.View) (c consent, err error) {
 		c.alerts = len(alerted) > 0
 		c.repeated = slices.ContainsFunc(alerted, func(h firstHost) bool { return h.Cause == model.BakeAlertRepeated })

@@ -63,7 +63,7 @@ func (a *Agent) bakingHere(q planRequest) ([]model.PackageVersion, error) {
 		return nil, nil
 	}
 	return ReadProofFacts(a.Records, time.Now(), func(f ProofFacts) (list []model.PackageVersion, err error) {
-		for _, up := range f.Runs() {
+		for _, up := range f.Runs {
 			if up.ID == q.run.ID || !patch.Updates(up) || !slices.Contains(up.Options.First, a.Self.ID) {
 				continue
 			}

@@ -44,7 +44,7 @@ func (k *Keeper) faults(ctx context.Context) (string, error) {
 		return "", err
 	case len(v.Faults) > 0:
 		return "since the host's last turn, " + natural.List(v.Faults, 10), nil
-	case slices.ContainsFunc(p.Runs(), watches):
+	case slices.ContainsFunc(p.Runs, watches):
 		return "", nil
 	}
 	return "", k.drop(b.Turn)

@@ -108,7 +108,7 @@ func (w *watches) tidy(p ledger.Picture, self string, now condition.Condition) {
 		w.Covered = w.Covered && !hasPassed(up)
 	}
 	w.forgetRepaired(now)
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if up.Member(self) == nil || up.Phase == model.PhaseFailed || up.ID < w.LostIn {
 			continue
 		}

@@ -19,12 +19,12 @@ func TestWatches_LossOutlastsRun(t *testing.T) {
 	w.begin(&model.Upgrade{ID: "ended"}, "turn", with(condition.Parts{"route": {}}))
 	next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
 	w.begin(next, "", now)
-	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
+	w.tidy(ledger.Picture{Runs: []*model.Upgrade{next}}, "n1", now)
 	if got := w.losses(now).all(); len(got) != 1 || len(w.Runs) != 1 {
 		t.Errorf("the next run sees the losses %q and %d runs", got, len(w.Runs))
 	}
 	next.Options.Ignore = []string{model.IgnoreNetwork}
-	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
+	w.tidy(ledger.Picture{Runs: []*model.Upgrade{next}}, "n1", now)
 	if got := w.losses(now).all(); len(got) > 0 {
 		t.Errorf("accepted losses remain: %q", got)
 	}
@@ -82,7 +82,7 @@ func TestWatches_ContainerOutlastsRun(t *testing.T) {
 		w.tidy(ledger.Picture{}, "n1", with("other"))
 		next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
 		next.Options.Ignore = []string{c.ignore}
-		w.tidy(ledger.Picture{Upgrade: next}, "n1", c.now)
+		w.tidy(ledger.Picture{Runs: []*model.Upgrade{next}}, "n1", c.now)
 		if got := w.losses(c.now).Other; len(got) != c.want || len(w.Remembered) != c.want {
 			t.Errorf("%s: the losses are %q, from %d runs", name, got, len(w.Remembered))
 		}
@@ -96,7 +96,7 @@ func TestWatches_EarlierAcceptance(t *testing.T) {
 	now := condition.Condition{Network: condition.Network{Parts: condition.Parts{}}}
 	var w watches
 	w.begin(&model.Upgrade{ID: "2"}, "turn", before)
-	w.tidy(ledger.Picture{Upgrade: spreads}, "n1", now)
+	w.tidy(ledger.Picture{Runs: []*model.Upgrade{spreads}}, "n1", now)
 	if len(w.losses(now).all()) == 0 {
 		t.Error("the loss of a later run counts as accepted")
 	}

@@ -31,7 +31,7 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 	}
 	var noUpdates bool
 	if err == nil && len(findings) == 0 {
-		findings, err = a.recordPlan(ctx, t.Picture)
+		findings, err = a.recordPlan(ctx, t.Picture, t.Upgrade)
 		noUpdates = err != nil
 	}
 	if err = step.FinalIfRefused(err); step.IsFailure(err) {
@@ -39,7 +39,7 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 	} else if err != nil {
 		return a.noteOnce(ctx, up, err)
 	}
-	if len(findings) > 0 && leavesBehind(t.Picture, a.Self.ID, noUpdates) {
+	if len(findings) > 0 && leavesBehind(t.Picture, t.Upgrade, a.Self.ID, noUpdates) {
 		c := fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: model.HostWork{LeftBehind: true}}
 		if err := a.Propose(ctx, fsm.OpHostWork, c); err != nil {
 			return err
@@ -49,10 +49,9 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 	return ctx.Err()
 }
 
-// leavesBehind reports whether p's run goes on without a host that has failed its checks. noUpdates is set if the host cannot get
+// leavesBehind reports whether a run goes on without a host that has failed its checks. noUpdates is set if the host cannot get
 // its updates. Any other finding on a first host holds the others up, because it may come from an earlier patch.
-func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
-	up := p.Upgrade
+func leavesBehind(p ledger.Picture, up *model.Upgrade, member string, noUpdates bool) bool {
 	switch {
 	case !patch.Updates(up):
 		return false
@@ -64,8 +63,7 @@ func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
 
 // recordPlan fixes the list of this host's updates and records its plan. It returns the findings that refuse those
 // updates.
-func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, error) {
-	up := p.Upgrade
+func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture, up *model.Upgrade) ([]string, error) {
 	q := requestOf(up)
 	if patch.Updates(up) {
 		q.run = up

@@ -63,16 +63,16 @@ func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dry
 }
 
 // illBeforeUndo returns the unhealthy services of an undo's hosts, by member. The reports lack a loss of clients that no check has met yet.
-func (a *Agent) illBeforeUndo(ctx context.Context, p ledger.Picture) map[string][]string {
+func (a *Agent) illBeforeUndo(ctx context.Context, p ledger.Picture, up *model.Upgrade) map[string][]string {
 	ctx, cancel := context.WithTimeout(ctx, agent.CommandLimit/2)
 	defer cancel()
 	unserved := func(id string, in model.Instance) bool {
-		q := agent.ProbeQuestion{Service: in.Service, Clients: agent.Comparison{Run: p.Upgrade.Archive.Hosts.UndoOf}}
+		q := agent.ProbeQuestion{Service: in.Service, Clients: agent.Comparison{Run: up.Archive.Hosts.UndoOf}}
 		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, q)
 		return err == nil && (answer.Unserved || answer.LostClients != "")
 	}
 	return local.AskAll(p.Members, func(id string) (ill []string, keep bool) {
-		if p.Upgrade.Member(id) == nil {
+		if up.Member(id) == nil {
 			return nil, false
 		}
 		for _, in := range p.Members[id].Services {
@@ -85,8 +85,8 @@ func (a *Agent) illBeforeUndo(ctx context.Context, p ledger.Picture) map[string]
 }
 
 // clientFindings names the steps of a client that the hosts with a turn cannot try.
-func (a *Agent) clientFindings(ctx context.Context, p ledger.Picture, rows []model.Progress) []model.Finding {
-	if p.Upgrade.Archive.Hosts.Undo {
+func (a *Agent) clientFindings(ctx context.Context, p ledger.Picture, up *model.Upgrade, rows []model.Progress) []model.Finding {
+	if up.Archive.Hosts.Undo {
 		return nil
 	}
 	busy := map[string]bool{}

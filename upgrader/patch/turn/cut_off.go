@@ -31,7 +31,7 @@ func (a *Agent) GuardNetwork(ctx context.Context, e *agent.Executor) error {
 		if err != nil || up == nil || a.TurnKey(up) != j.Key {
 			return err
 		}
-		view := a.newTurn(&agent.Outage{Task: e.NewTask(p.For(up)), Options: up.Options, Journal: j}, *up.Archive.Hosts)
+		view := a.newTurn(&agent.Outage{Task: e.NewTask(p, up), Options: up.Options, Journal: j}, *up.Archive.Hosts)
 		done, err := a.guard(ctx, view)
 		if done {
 			settled = j.Key

@@ -26,13 +26,13 @@ import (
 // planLimit is how long a host may take to refresh its lists for a dry run.
 const planLimit = 3 * time.Minute
 
-// PlanHosts asks the hosts of the run in p what they would do, and returns them in their expected order.
-func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.HostPlan) {
+// PlanHosts asks the hosts of a run what they would do, and returns them in their expected order.
+func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture, run *model.Upgrade) (plan model.HostPlan) {
 	ctx, cancel := context.WithTimeout(ctx, planLimit)
 	defer cancel()
-	up := *p.Upgrade
+	up := *run
 	up.Members = slices.Clone(up.Members)
-	plans, unanswered := a.askPlans(ctx, p, up.Members)
+	plans, unanswered := a.askPlans(ctx, p, run, up.Members)
 	if len(unanswered) == len(up.Members) || preflight.Refuse(unanswered) != nil {
 		for i := range unanswered {
 			unanswered[i].Severity, unanswered[i].Remedy = model.Hard, ""
@@ -42,11 +42,11 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	for id, one := range plans {
 		one.Findings = append(one.Findings, a.successorFindings(ctx, p.Members, up, id, one)...)
 	}
-	found := append(unanswered, planFindings(p, up.Members, plans)...)
+	found := append(unanswered, planFindings(p, run, up.Members, plans)...)
 	found = append(found, a.unprovable(&up)...)
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
 	held := agent.MarkIgnored(agent.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
-	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up), a.clientFindings(ctx, p, up.Members))
+	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up), a.clientFindings(ctx, p, run, up.Members))
 	var rounds map[string]int
 	if up.Options.Beside() {
 		now.Estate = p.Estate()
@@ -68,7 +68,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 }
 
 // askPlans fills in each row's work and ranks. It returns the whole answers by member, and a finding for each missing one.
-func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Progress) (map[string]*hostPlan, []model.Finding) {
+func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, up *model.Upgrade, rows []model.Progress) (map[string]*hostPlan, []model.Finding) {
 	errs := make([]error, len(rows))
 	plans := map[string]*hostPlan{}
 	var wg sync.WaitGroup
@@ -78,7 +78,7 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 		rows[i].Host = &answer.HostWork
 		ranked := slices.ContainsFunc(p.Members[row.ID].Services, func(in model.Instance) bool { return agent.HasRank(in.Commands) })
 		wg.Go(func() {
-			errs[i] = a.Cluster.Call(ctx, row.ID, pathHostPlan, requestOf(p.Upgrade), answer)
+			errs[i] = a.Cluster.Call(ctx, row.ID, pathHostPlan, requestOf(up), answer)
 			if errs[i] == nil && ranked {
 				errs[i] = a.Cluster.Call(ctx, row.ID, pathRanks, struct{}{}, &rows[i].Ranks)
 			}
@@ -92,8 +92,8 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 		}
 		f := model.Finding{Name: patch.FindingPackages, Severity: model.Hard,
 			Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))}
-		silentInUndo := !peer.IsAnswer(err) && p.Upgrade.Archive.Hosts.UndoOf != ""
-		if silentInUndo || model.KindOf(err) == model.Refused && leavesBehind(p, rows[i].ID, true) {
+		silentInUndo := !peer.IsAnswer(err) && up.Archive.Hosts.UndoOf != ""
+		if silentInUndo || model.KindOf(err) == model.Refused && leavesBehind(p, up, rows[i].ID, true) {
 			rows[i].Host.LeftBehind = true
 			f.Severity, f.Remedy = model.Advice, "the run goes on with the other hosts, and then fails"
 		}
@@ -103,9 +103,9 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 }
 
 // planFindings returns the findings of each host's plan, and then those from a comparison of the plans.
-func planFindings(p ledger.Picture, rows []model.Progress, plans map[string]*hostPlan) (found []model.Finding) {
+func planFindings(p ledger.Picture, up *model.Upgrade, rows []model.Progress, plans map[string]*hostPlan) (found []model.Finding) {
 	for _, row := range rows {
-		for _, f := range agent.MarkIgnored(plans[row.ID].Findings, p.Upgrade.Options) {
+		for _, f := range agent.MarkIgnored(plans[row.ID].Findings, up.Options) {
 			f.Member = p.Members[row.ID].Name
 			found = append(found, f)
 		}
@@ -114,10 +114,10 @@ func planFindings(p ledger.Picture, rows []model.Progress, plans map[string]*hos
 		found = append(found, model.Finding{Name: patch.FindingPackages, Severity: model.Advice, What: text})
 	}
 	found = append(found, mixedUndo(plans, p.Members)...)
-	if untried := patch.Untried(p.Upgrade.Options, rows); len(untried) > 0 {
+	if untried := patch.Untried(up.Options, rows); len(untried) > 0 {
 		found = append(found, model.Finding{Name: patch.FindingPackages, Severity: model.Advice, What: patch.UntriedText(untried, len(untried))})
 	}
-	return append(found, stillBaking(p, rows)...)
+	return append(found, stillBaking(p, up, rows)...)
 }
 
 // affectedLeaders returns the services whose leaders a host's plan interrupts, and a finding for each that cannot hand over.
@@ -137,11 +137,11 @@ func affectedLeaders(host string, plan *hostPlan, instances []model.Instance) (s
 }
 
 // stillBaking names the packages that hosts would get while they bake in another run.
-func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding) {
-	for _, other := range p.Others {
+func stillBaking(p ledger.Picture, up *model.Upgrade, rows []model.Progress) (found []model.Finding) {
+	for _, other := range p.Beside(up) {
 		for _, row := range rows {
 			held := other.Member(row.ID)
-			obeysRule := FollowsProofs(p.Upgrade, row.ID)
+			obeysRule := FollowsProofs(up, row.ID)
 			if !spec.Baking(other) || held == nil || held.Host == nil || obeysRule {
 				continue
 			}

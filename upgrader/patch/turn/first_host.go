@@ -32,12 +32,12 @@ type firstHost struct {
 
 // checkFirstHosts returns the states of the first hosts, in the order of their rows. Unless askServices is set, it takes the
 // instances for healthy.
-func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture, askServices bool) []firstHost {
-	rows := spec.FirstHosts(p.Upgrade)
+func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture, up *model.Upgrade, askServices bool) []firstHost {
+	rows := spec.FirstHosts(up)
 	found := make([]firstHost, len(rows))
 	var wg sync.WaitGroup
 	for i, row := range rows {
-		wg.Go(func() { found[i] = a.checkFirstHost(ctx, p, row.ID, askServices) })
+		wg.Go(func() { found[i] = a.checkFirstHost(ctx, p, up, row.ID, askServices) })
 	}
 	wg.Wait()
 	anyFull := slices.ContainsFunc(found, func(h firstHost) bool { return h.full })
@@ -71,7 +71,7 @@ func lacksPeer(p ledger.Picture, h firstHost, all []firstHost) bool {
 //
 // Only BakeFault blames the updates, and it withholds them from every host. So each other explanation comes first: a host
 // that is out or silent, a service that a person has stopped or that still starts, a full server, a disturbed neighbour.
-func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string, askServices bool) (h firstHost) {
+func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, up *model.Upgrade, id string, askServices bool) (h firstHost) {
 	because := func(cause model.BakeCause, why string) firstHost {
 		h.Member, h.Cause, h.Why = id, cause, why
 		return h
@@ -80,10 +80,10 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string,
 	if l, leased := estate.Of(id); leased {
 		return because(model.BakeDisturbed, "it cannot be judged while "+estate.Describe(l))
 	}
-	if other := patch.HasHost(p.Runs(), id); other != nil {
+	if other := patch.HasHost(p.Runs, id); other != nil {
 		return because(model.BakeDisturbed, "it cannot be judged until it has recovered from its turn in "+lease.Title(other))
 	}
-	health, err := a.askHealth(ctx, p.Upgrade, id)
+	health, err := a.askHealth(ctx, up, id)
 	if err != nil {
 		return because(model.BakeSilent, fmt.Sprint("it could not be checked: ", peer.Silence(err)))
 	}
@@ -97,7 +97,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string,
 		instances = p.Members[id].Services
 	}
 	for _, in := range instances {
-		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, agent.ProbeQuestion{Service: in.Service, Clients: agent.AfterTurn(p.Upgrade.ID)})
+		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, agent.ProbeQuestion{Service: in.Service, Clients: agent.AfterTurn(up.ID)})
 		switch {
 		case err != nil:
 			return because(model.BakeSilent, fmt.Sprint(in.Service, " could not be probed: ", peer.Silence(err)))
@@ -134,9 +134,9 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string,
 		return because(model.BakeDisturbed, health.Faults)
 	case health.Faults != "":
 		return because(model.BakeFault, health.Faults)
-	case health.Losses != "" && !p.Upgrade.Options.Accepts(model.IgnoreLosses):
+	case health.Losses != "" && !up.Options.Accepts(model.IgnoreLosses):
 		return because(model.BakeLosses, health.Losses)
-	case health.Network != "" && !p.Upgrade.Options.Accepts(model.IgnoreNetwork):
+	case health.Network != "" && !up.Options.Accepts(model.IgnoreNetwork):
 		return because(model.BakeNetwork, health.Network)
 	case lostClients != "":
 		return because(model.BakeDisturbed, lostClients)

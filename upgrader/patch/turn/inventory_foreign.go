@@ -78,11 +78,11 @@ func (w *Inventory) watchForeign(ctx context.Context) error {
 // expectsRestarts reports whether a host is out, or awaits its repair after a failed turn.
 func expectsRestarts(p ledger.Picture, member string) bool {
 	isOut := slices.ContainsFunc(p.Estate().Leases(), func(l lease.Lease) bool { return l.Host == member })
-	return isOut || patch.HasHost(p.Runs(), member) != nil
+	return isOut || patch.HasHost(p.Runs, member) != nil
 }
 
 func hadTurn(p ledger.Picture, member string, since time.Time) bool {
-	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+	return slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool {
 		row := up.Member(member)
 		return row != nil && row.Claimed != "" && row.Settled >= model.Stamp(since)
 	})

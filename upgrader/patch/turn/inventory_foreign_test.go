@@ -46,7 +46,7 @@ func TestExpectsRestarts_FailedTurn(t *testing.T) {
 		{ID: "done", Step: model.StepDone, Host: &model.HostWork{}},
 	}
 	patch := model.Archive{Hosts: &model.HostRun{Patch: true}}
-	p := ledger.Picture{Upgrade: &model.Upgrade{ID: "r", Runs: 1, Phase: model.PhaseFailed, Archive: patch, Members: rows}}
+	p := ledger.Picture{Runs: []*model.Upgrade{{ID: "r", Runs: 1, Phase: model.PhaseFailed, Archive: patch, Members: rows}}}
 	for _, row := range rows {
 		if got := expectsRestarts(p, row.ID); got != (row.ID == "failed") {
 			t.Errorf("%s: got %v", row.ID, got)

@@ -88,7 +88,7 @@ func (w *Inventory) hasTurn() bool {
 // runIsBusy reports whether a run with this host is in its checks, in a turn or in its verification.
 func (w *Inventory) runIsBusy() bool {
 	p, err := w.Look()
-	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+	return err != nil || slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool {
 		return up.Member(w.Self.ID) != nil && (up.Phase == model.PhaseChecking || up.Phase == model.PhaseVerifying || up.Turn != nil)
 	})
 }

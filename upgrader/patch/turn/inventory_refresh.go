@@ -38,5 +38,5 @@ func (w *Inventory) KeepFresh(ctx context.Context) error {
 // inHostTurn reports whether this host may be having its turn in a patch or a reboot.
 func (w *Inventory) inHostTurn() bool {
 	p, err := w.Look()
-	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return fsm.ChangesHost(up, w.Self.ID) })
+	return err != nil || slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool { return fsm.ChangesHost(up, w.Self.ID) })
 }

@@ -75,7 +75,7 @@ func (a *Agent) candidates(ctx context.Context, patchID string) ([]model.Package
 	}
 	changes := own.Of(patchID).Packages()
 	var proven map[string]string
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if !patch.Updates(up) {
 			continue
 		}
@@ -128,13 +128,13 @@ func unbaked(changes []model.PackageChange, h patch.Received, patchID string, pr
 }
 
 // withExplained completes a blame with a single suspect by the earlier bakes that have failed with that update.
-func (a *Agent) withExplained(p ledger.Picture, blame model.Blame) (*model.Blame, error) {
-	if len(patch.WithheldFor(blame.Packages, patch.Sources(p.Upgrade))) != 1 {
+func (a *Agent) withExplained(p ledger.Picture, up *model.Upgrade, blame model.Blame) (*model.Blame, error) {
+	if len(patch.WithheldFor(blame.Packages, patch.Sources(up))) != 1 {
 		return &blame, nil
 	}
 	all, err := a.installations(slices.Sorted(maps.Keys(p.Members))...)
 	for _, in := range all {
-		if in.FailedBake != "" && in.FailedBake != p.Upgrade.ID && in.Shares(blame.Packages) {
+		if in.FailedBake != "" && in.FailedBake != up.ID && in.Shares(blame.Packages) {
 			blame.Explains = local.AppendMissing(blame.Explains, in.FailedBake)
 		}
 	}
@@ -149,7 +149,7 @@ func (t *turn) addEarlier(w *model.HostWork) (err error) {
 	}
 	w.Earlier = nil
 	if w.Blame != nil {
-		w.Blame, err = t.agent.withExplained(t.Picture, *w.Blame)
+		w.Blame, err = t.agent.withExplained(t.Picture, t.Upgrade, *w.Blame)
 		return err
 	}
 	own, err := t.agent.installations(t.Self.ID)
@@ -164,27 +164,27 @@ func (t *turn) addEarlier(w *model.HostWork) (err error) {
 
 // blameBake asks a first host for the suspects of its fault. Without a faulty service or unit, as after crashes, the whole patch is
 // suspect in any case.
-func (a *Agent) blameBake(ctx context.Context, p ledger.Picture, id string, q blameQuestion) (*model.Blame, error) {
-	q.Patch = patch.PatchID(p.Upgrade)
+func (a *Agent) blameBake(ctx context.Context, p ledger.Picture, up *model.Upgrade, id string, q blameQuestion) (*model.Blame, error) {
+	q.Patch = patch.PatchID(up)
 	var blame model.Blame
 	err := a.monitor.CallHost(ctx, id, time.Minute, pathHostBlame, q, &blame)
 	switch {
 	case err == nil:
-		return a.withExplained(p, blame)
+		return a.withExplained(p, up, blame)
 	case len(q.Services)+len(q.Units) == 0:
-		return &model.Blame{Packages: patch.Changes(p.Upgrade), Why: noLink}, nil
+		return &model.Blame{Packages: patch.Changes(up), Why: noLink}, nil
 	}
 	return nil, err
 }
 
-// PresentSuspects returns the updates that an unhealthy service points to, among those that the undo in p takes back. It returns nil
+// PresentSuspects returns the updates that an unhealthy service points to, among those that an undo takes back. It returns nil
 // if no host has such evidence.
-func (a *Agent) PresentSuspects(ctx context.Context, p ledger.Picture) (linked []model.PackageChange) {
-	ill := a.illBeforeUndo(ctx, p)
+func (a *Agent) PresentSuspects(ctx context.Context, p ledger.Picture, up *model.Upgrade) (linked []model.PackageChange) {
+	ill := a.illBeforeUndo(ctx, p, up)
 	ctx, cancel := context.WithTimeout(ctx, agent.QuestionLimit)
 	defer cancel()
-	for _, row := range p.Upgrade.Members {
-		q := blameQuestion{Patch: p.Upgrade.Archive.Hosts.UndoOf, Services: ill[row.ID]}
+	for _, row := range up.Members {
+		q := blameQuestion{Patch: up.Archive.Hosts.UndoOf, Services: ill[row.ID]}
 		if len(q.Services) > 0 && a.Cluster.Call(ctx, row.ID, pathHostLinked, q, &linked) == nil && len(linked) > 0 {
 			return linked
 		}

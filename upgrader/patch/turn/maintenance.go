@@ -49,7 +49,7 @@ type outage struct {
 }
 
 func (a *Maintenance) withOutage(ctx context.Context, t *agent.Task, options model.Options, do func(*outage) error) error {
-	return t.WithOutage(ctx, "maintenance "+t.Maintenance.ID, options, func(o *agent.Outage) error {
+	return t.WithOutage(ctx, "maintenance "+t.OwnMaintenance().ID, options, func(o *agent.Outage) error {
 		return do(&outage{o, a.baselines, a.inventory})
 	})
 }
@@ -59,7 +59,6 @@ func (a *Maintenance) withOutage(ctx context.Context, t *agent.Task, options mod
 func (a *Maintenance) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	m, stage := p.MaintenanceOf(a.Self.ID), ""
 	if m != nil {
-		p.Maintenance, p.MoreMaintenances = m, nil // the task knows only its own
 		stage = m.ID + " " + string(m.Step)
 	}
 	if t := a.task; t != nil && t.Stage != stage {
@@ -73,7 +72,7 @@ func (a *Maintenance) Maintain(ctx context.Context, p ledger.Picture) (acted boo
 	}
 	if a.task == nil {
 		a.serving.Store(false)
-		a.task = a.executor.StartTask(ctx, p, "", stage, a.maintain)
+		a.task = a.executor.StartTask(ctx, p, nil, "", stage, a.maintain)
 	}
 	next := fsm.MaintenanceStep{ID: m.ID, Member: m.Member, From: m.Step, To: m.Step}
 	switch t := a.task; {
@@ -102,7 +101,7 @@ func (a *Maintenance) Maintain(ctx context.Context, p ledger.Picture) (acted boo
 
 // maintain enters or exits the maintenance, and retries until it succeeds or an operator gives it up.
 func (a *Maintenance) maintain(ctx context.Context, t *agent.Task) error {
-	m := *t.Maintenance
+	m := *t.OwnMaintenance()
 	// The maintenance may be meant to repair an unhealthy service.
 	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}}
 	if m.IgnoreQuorum {
@@ -152,7 +151,7 @@ func (o *outage) enter(ctx context.Context) error {
 	if strays := o.System.StrayManifests(); len(strays) > 0 {
 		return step.Failure(strays[0] + ": rename or remove it")
 	}
-	m := o.Maintenance
+	m := o.OwnMaintenance()
 	out, err := o.wholeHost(ctx, m.Stop)
 	if err != nil {
 		return err
@@ -234,7 +233,7 @@ func (o *outage) mayEnter(ctx context.Context, out agent.Scope) error {
 
 // confirmMaintenance is needed because, after a restart, the local record may still show a maintenance that is over.
 func (o *outage) confirmMaintenance(ctx context.Context) error {
-	m := o.Maintenance
+	m := o.OwnMaintenance()
 	stands := func(p ledger.Picture) bool {
 		now := p.MaintenanceOf(o.Self.ID)
 		return now != nil && now.ID == m.ID && now.Step == m.Step

@@ -25,11 +25,11 @@ func (a *Maintenance) stayOut(ctx context.Context, t *agent.Task, options model.
 		a.serving.Store(serving)
 		t.Announce(why)
 	}
-	usual := t.Maintenance.Why
-	if t.Maintenance.Serving {
+	usual := t.OwnMaintenance().Why
+	if t.OwnMaintenance().Serving {
 		usual = ""
 	}
-	quiet := a.executor.NewTask(t.Picture) // the waits of a drain are no warnings
+	quiet := a.executor.NewTask(t.Picture, nil) // the waits of a drain are no warnings
 	for warned := false; ; {
 		err := a.withOutage(ctx, quiet, options, func(o *outage) error {
 			back, err := o.servicesBack(ctx)
@@ -55,7 +55,7 @@ func (a *Maintenance) stayOut(ctx context.Context, t *agent.Task, options model.
 
 // takeOutAgain repeats the drain, the hand-over and the stop of the services in back.
 func (o *outage) takeOutAgain(ctx context.Context, back []string) error {
-	out, err := o.wholeHost(ctx, o.Maintenance.Stop)
+	out, err := o.wholeHost(ctx, o.OwnMaintenance().Stop)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (o *outage) takeOutAgain(ctx context.Context, back []string) error {
 // owesStop reports whether a running service is to be stopped. That happens once after each boot, so that the
 // operator can still start it for a test.
 func (o *outage) owesStop(service string) bool {
-	return o.Maintenance.Stop && !slices.Contains(o.Journal.Restarted, service)
+	return o.OwnMaintenance().Stop && !slices.Contains(o.Journal.Restarted, service)
 }
 
 // servicesBack returns the services that run and may have clients.

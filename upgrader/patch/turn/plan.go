@@ -180,7 +180,7 @@ const maxKept = 16
 // A failed run freezes anew when it is repeated.
 func (a *Agent) openPatches() (ids []string, err error) {
 	p, err := a.Look()
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		row := up.Member(a.Self.ID)
 		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
 		if open && patch.IsPatch(up) && patchID(up) != "" {
@@ -205,15 +205,14 @@ func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f hos
 	if err != nil {
 		return f, err
 	}
-	for _, up := range slices.Backward(p.Runs()) {
-		if patch.IsPatch(up) && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
-			p = p.For(up)
-		}
-	}
-	if !patch.IsPatch(p.Upgrade) || !p.Upgrade.Archive.Hosts.Offline {
+	i := slices.IndexFunc(p.Runs, func(up *model.Upgrade) bool {
+		return patch.IsPatch(up) && up.Archive.Hosts.Offline && (id == "" || id == patchID(up))
+	})
+	if i < 0 {
 		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
 	}
-	pkg, err := a.Package(ctx, p.Upgrade.Archive)
+	archive := p.Runs[i].Archive
+	pkg, err := a.Package(ctx, archive)
 	if err != nil {
 		return f, err
 	}
@@ -221,5 +220,5 @@ func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f hos
 	if err != nil {
 		return f, err
 	}
-	return a.Offline.FreezeDebs(ctx, id, keep, pkg, p.Upgrade.Archive.Size, lists)
+	return a.Offline.FreezeDebs(ctx, id, keep, pkg, archive.Size, lists)
 }

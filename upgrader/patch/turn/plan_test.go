@@ -39,7 +39,7 @@ func TestHostCheck_AsksOnlyUsableHost(t *testing.T) {
 func TestPlanHosts_AsksForRanks(t *testing.T) {
 	ranked := func(r *rig.Rig) { r.Self.Services[0].Commands = []string{"rank"} }
 	checkCases(t, rig.All(patches, func(r *rig.Rig) { r.Up.Members = r.Up.Members[:1] }), func(r *rig.Rig) string {
-		plan := turnOf(r).agent.PlanHosts(r.Ctx, turnOf(r).Picture)
+		plan := turnOf(r).agent.PlanHosts(r.Ctx, turnOf(r).Picture, turnOf(r).Picture.Default())
 		return fmt.Sprint(r.Calls, len(plan.Hosts))
 	}, rig.Cases{
 		"no rank command": {rig.AsIs, "[/host/plan] 1"},

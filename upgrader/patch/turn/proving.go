@@ -82,7 +82,7 @@ func (k *ProofKeeper) Run(ctx context.Context) error {
 }
 
 func (k *ProofKeeper) inTurn(p ledger.Picture) bool {
-	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return fsm.ChangesHost(up, k.Self.ID) })
+	return slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool { return fsm.ChangesHost(up, k.Self.ID) })
 }
 
 // draft is the record during a change, with the facts from just before it.
@@ -155,7 +155,7 @@ func (k *ProofKeeper) answerLook(ctx context.Context, none struct{}) (struct{}, 
 func (k *ProofKeeper) LookIfFirst(ctx context.Context, run string, received ...model.PackageChange) error {
 	changesToo := func(up *model.Upgrade) bool { return up.ID != run && fsm.ChangesHost(up, k.Self.ID) }
 	return k.change(ctx, func(ctx context.Context, d *draft) error {
-		if !d.isFirst || slices.ContainsFunc(d.Runs(), changesToo) {
+		if !d.isFirst || slices.ContainsFunc(d.Runs, changesToo) {
 			return nil
 		}
 		d.received = received

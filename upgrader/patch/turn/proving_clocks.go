@@ -46,7 +46,7 @@ func isFault(w model.BakeWait) bool {
 func (f ProofFacts) clocks(id string, h patch.Proof) (patch.Clocks, error) {
 	clocks := patch.Clocks{}
 	missing := maps.Clone(h.Clocks)
-	for _, up := range f.Runs() {
+	for _, up := range f.Runs {
 		delete(missing, up.RunID())
 		if c, valid := clockOf(up, id); valid {
 			clocks[up.RunID()] = c
@@ -67,7 +67,7 @@ func (f ProofFacts) clocks(id string, h patch.Proof) (patch.Clocks, error) {
 
 // runsKey changes when a run gives a host a reason to write its record: at each tenth of a bake, and when it gains or loses downloads.
 func runsKey(p ledger.Picture, id string) (key string, bakes bool) {
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		if c, valid := clockOf(up, id); valid && !c.Ended {
 			c.Passed = c.Passed.Truncate(c.Bake / 10)
 			key += fmt.Sprint(up.RunID(), c)

@@ -160,7 +160,7 @@ func (f ProofFacts) illness(m model.Member) string {
 			return in.Service + " is not healthy"
 		}
 	}
-	for _, up := range f.Runs() {
+	for _, up := range f.Runs {
 		isOwnFault := func(w model.BakeWait) bool { return w.Member == m.ID && isFault(w) }
 		if spec.Baking(up) && slices.ContainsFunc(up.Bake.Waits(), isOwnFault) {
 			return "a bake has found a fault, a loss or a repeated alert"
@@ -177,7 +177,7 @@ func (f ProofFacts) isFirst(id string) bool {
 	inSchedule := func(s model.PatchScheduleStatus) bool {
 		return slices.Contains(f.TermsOfSchedule(s.PatchSchedule).First, id)
 	}
-	return slices.ContainsFunc(f.Runs(), inRun) || slices.ContainsFunc(f.Schedules, inSchedule)
+	return slices.ContainsFunc(f.Runs, inRun) || slices.ContainsFunc(f.Schedules, inSchedule)
 }
 
 // PlannedUpdates returns the updates that a run has downloaded for a host that waits for its turn.

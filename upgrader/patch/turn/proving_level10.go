@@ -10,7 +10,7 @@ import (
 
 // adoptLevel10 fills a first host's first record with the versions that protocol level 10 has proved, and the time of its open bakes.
 func (k *ProofKeeper) adoptLevel10(d *draft, s model.HostStatus) error {
-	for _, up := range d.Runs() {
+	for _, up := range d.Runs {
 		if _, watched := d.clocks[up.RunID()]; watched && up.Bake != nil {
 			d.Host.AdoptBake(up.RunID(), patch.Changes(up))
 		}

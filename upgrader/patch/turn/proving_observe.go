@@ -76,7 +76,7 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pat
 			all = append(all, o)
 		}
 	}
-	for _, up := range d.Runs() {
+	for _, up := range d.Runs {
 		if !FollowsProofs(up, d.Member) {
 			continue
 		}

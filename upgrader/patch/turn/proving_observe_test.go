@@ -13,9 +13,9 @@ func TestOffers_HeldAfterDownload(t *testing.T) {
 	var d draft
 	d.Member = "2"
 	d.Host.Observe(patch.Sight{Installed: map[string]string{"jq": "1"}})
-	d.Upgrade = &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
+	d.Runs = []*model.Upgrade{{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
 		Options: model.Options{First: []string{"1"}},
-		Members: []model.Progress{{ID: "2", Step: model.StepWaiting, Host: &model.HostWork{Packages: []model.PackageChange{jq}}}}}
+		Members: []model.Progress{{ID: "2", Step: model.StepWaiting, Host: &model.HostWork{Packages: []model.PackageChange{jq}}}}}}
 	for _, why := range []string{system.LeftOutHeld, ""} {
 		jq.LeftOut = why
 		d.Host.Offers = d.offers(model.HostStatus{Packages: []model.PackageChange{jq}}, nil)

@@ -28,7 +28,7 @@ func (k *ProofKeeper) Review(ctx context.Context, run string) (host.Review, erro
 		if review.Unknown != "" {
 			known, err = ReadProofFacts(k.Records, time.Now(), func(f ProofFacts) ([]patch.Update, error) { return f.withdrawnOn(d.Host.Platform) })
 		}
-		for _, up := range d.Runs() {
+		for _, up := range d.Runs {
 			planned := PlannedUpdates(up, k.Self.ID)
 			for i, o := range d.Host.Offers {
 				if DownloadsOf(up, k.Self.ID) == run && slices.ContainsFunc(planned, o.Is) {
@@ -55,7 +55,7 @@ func (f ProofFacts) withdrawnOn(platform patch.Platform) (all []patch.Update, er
 				all = append(all, o.Update)
 			}
 		}
-		for _, up := range f.Runs() {
+		for _, up := range f.Runs {
 			all = append(all, withdrawnAtTurn(up.Member(id))...)
 		}
 	}

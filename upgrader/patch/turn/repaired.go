@@ -21,7 +21,7 @@ func (a *Agent) ReportRepair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		row := up.Member(a.Self.ID)
 		if row == nil || !patch.IsPatch(up) || up.Phase != model.PhaseFailed || !patch.Kind.LeftIll(*row) {
 			continue

@@ -65,8 +65,7 @@ func supersededNote(versions []string) string {
 
 // endBake returns the command that lets the other hosts follow. It names the versions that the archive has superseded
 // meanwhile, since a later one may be the fix of a regression.
-func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
-	up := p.Upgrade
+func (a *Agent) endBake(ctx context.Context, p ledger.Picture, up *model.Upgrade) rollout.Action {
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true, Crashes: up.Bake.Crashes},
 		Note: "the bake is over, and the first hosts are healthy"}
 	var unasked []string

@@ -26,7 +26,7 @@ func checkCases(t *testing.T, base rig.Edit, do func(*rig.Rig) string, each rig.
 
 func setUp(r *rig.Rig) {
 	mon := agent.New(r.Config)
-	o := &agent.Outage{Task: agent.NewExecutor(r.Config, mon, nil).NewTask(r.Picture()), Options: r.Up.Options}
+	o := &agent.Outage{Task: agent.NewExecutor(r.Config, mon, nil).NewTask(r.Picture(), r.Up), Options: r.Up.Options}
 	agent := New(r.Config, mon, NewBaselineKeeper(r.Config), NewInventory(r.Config, mon, nil))
 	t := agent.newTurn(o, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded})
 	r.Part, r.Options, r.Outcome = t, &t.Options, &t.Outcome

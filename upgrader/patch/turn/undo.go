@@ -73,7 +73,7 @@ func (t *turn) declareLineage(ctx context.Context) error {
 		return err
 	}
 	var rolling, halted []string
-	for _, up := range p.Runs() {
+	for _, up := range p.Runs {
 		switch {
 		case !patch.IsPatch(up) || up.Completed || !slices.Contains(up.Options.First, t.Self.ID):
 		case up.Phase == model.PhaseFailed:

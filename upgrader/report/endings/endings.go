@@ -21,7 +21,7 @@ import (
 // Ending is a cluster's state at one moment.
 type Ending[Picture any] struct {
 	At       time.Time
-	Picture  Picture // a ledger.Picture, which this folder may not import; its Upgrade is the run
+	Picture  Picture // a ledger.Picture, which this folder may not import; the first of its Runs has ended
 	Patching model.Patching
 	Approval model.ApprovalList // empty unless the run waits for one
 }
@@ -73,7 +73,7 @@ func Write[Picture any](root, name string, e Ending[Picture]) error {
 	if err := errors.Join(encodeErr, w.Close()); err != nil {
 		return err
 	}
-	return os.WriteFile(root+"/internal/testrig/endings/recorded/"+name+suffix, packed.Bytes(), 0o644)
+	return os.WriteFile(root+"/upgrader/report/endings/recorded/"+name+suffix, packed.Bytes(), 0o644)
 }
 
 // WantGolden compares a text with the file testdata/endings/NAME.txt, or with update writes that file.
