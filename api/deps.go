@@ -100,11 +100,11 @@ type Status interface {
 	Profile() (model.Profile, error)
 	ProfileOf(name string) (model.Profile, error)
 	Runs(withHistory bool) ([]model.Run, error)
-	Progress() (model.MigrationReport, error)
+	Progress(context.Context) (model.MigrationReport, error)
 	Issues() ([]string, error)
 	ServiceCalls() ([]string, error)
 	Features() ([]model.Feature, error)
-	Plan(to string, known []string) (model.Plan, error)
+	Plan(ctx context.Context, to string, known []string) (model.Plan, error)
 	Exec() (control.ExecAnswer, error)
 }
 

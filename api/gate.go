@@ -105,18 +105,24 @@ func (a *API) reread(next rest.Handler) rest.Handler {
 	}
 }
 
-// named adds the upgrade that a request names, if any, to the request's context. In either case it brings the
-// store up to date, since the client may have seen a newer state of the upgrade on another member.
+// named is like aimed for a write. It also brings the store up to date, since the client may have seen a newer state of the
+// upgrade on another member.
 func (a *API) named(next rest.Handler) rest.Handler {
+	return aimed(a.reread(a.unambiguous(next)))
+}
+
+// aimed adds the upgrade that a request names, if any, to the request's context.
+func aimed(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		name, err := namedRun(r)
 		if err != nil {
 			return 0, nil, err
 		}
-		if name == "" {
-			return a.reread(next)(h, r)
+		with := target.With
+		if r.Header.Get(target.ImpliedHeader) == "true" {
+			with = target.Implying
 		}
-		return a.reread(a.unambiguous(next))(h, r.WithContext(target.With(r.Context(), name)))
+		return next(h, r.WithContext(with(r.Context(), name)))
 	}
 }
 
@@ -134,15 +140,15 @@ func (a *API) unambiguous(next rest.Handler) rest.Handler {
 	}
 }
 
-// namedRun returns the ID or digest in a request's header, or "".
+// namedRun returns the name in a request's header, or "".
 func namedRun(r *http.Request) (string, error) {
 	names := r.Header.Values(target.Header)
 	switch {
 	case len(names) == 0:
 		return "", nil
 	case len(names) > 1 || !target.Valid(names[0]):
-		return "", model.Problemf(model.Malformed, "header %s: expected one value: the ID of a run, or sha256:<64 hex digits>, "+
-			"as in the archive param of the upgrade status", target.Header)
+		return "", model.Problemf(model.Malformed, "header %s: expected one value: NAME, NAME@VERSION, the ID of a run, "+
+			"or sha256:<64 hex digits> as in the archive param of the upgrade status", target.Header)
 	}
 	return names[0], nil
 }

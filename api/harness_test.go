@@ -201,7 +201,7 @@ func (s *script) Pass(secret string) (model.Pass, bool) {
 	return p, ok
 }
 
-func (s *script) Progress() (model.MigrationReport, error) {
+func (s *script) Progress(context.Context) (model.MigrationReport, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.asked++
@@ -213,7 +213,7 @@ func (s *script) Report(_ context.Context, body []byte) (model.CheckReport, erro
 	return s.report, s.err
 }
 
-func (s *script) Plan(to string, known []string) (model.Plan, error) {
+func (s *script) Plan(ctx context.Context, to string, known []string) (model.Plan, error) {
 	if s.plan != nil {
 		return s.plan(to, known)
 	}

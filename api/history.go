@@ -90,7 +90,8 @@ func (a *API) currentLines(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, report.RefuseAbsent(p)
 	}
 	if name != "" && !target.Names(name, up) {
-		return 0, nil, model.Problemf(model.NotFound, "the run %s is not on record: the history has the transcripts of ended runs", name)
+		return 0, nil, model.Problemf(model.NotFound, "%s is not on record: the history has the transcripts of ended runs",
+			target.Title(name))
 	}
 	return http.StatusOK, report.Lines(up, slices.Collect(maps.Values(p.Members))), nil
 }

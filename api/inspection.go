@@ -27,7 +27,7 @@ func (a *API) planUpgrade(_ http.Header, r *http.Request) (int, any, error) {
 	if came && to == "" {
 		return 0, nil, model.Problemf(model.Malformed, "to: it is empty: name a version, or omit it to use the staged version")
 	}
-	plan, err := a.Status.Plan(to, rest.QueryList(r, "known"))
+	plan, err := a.Status.Plan(r.Context(), to, rest.QueryList(r, "known"))
 	return http.StatusOK, plan, err
 }
 

@@ -17,7 +17,10 @@ func (a *API) stagedPackage(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	up := p.Default()
+	p, up, err := p.Target(r.Context())
+	if err != nil {
+		return 0, nil, err
+	}
 	if up == nil {
 		return 0, nil, report.RefuseAbsent(p)
 	}

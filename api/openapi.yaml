@@ -33,8 +33,10 @@ components:
     upgrade:
       name: X-Theseus-Upgrade
       in: header
-      description: the run that the request is for, as the param `id` or `archive` of its status; a write gets 409 if only others are on record
-      schema: {type: string, pattern: "^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64})$"}
+      description: >-
+        the run that the request is for: the name of its package, NAME@VERSION, or the param `id` or `archive` of its status; a write
+        gets 409 if only others are on record
+      schema: {type: string, pattern: "^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64}|[a-z0-9][a-z0-9._-]{0,62}(@[!-~]{1,128})?)$"}
     confirm:
       name: X-Theseus-Confirm
       in: header
@@ -2278,7 +2280,7 @@ paths:
     get:
       operationId: getUpgradeProgress
       summary: Progress of the upgrade's data migration, overall and for each migration.
-      parameters: [{$ref: "#/components/parameters/consistent"}]
+      parameters: [{$ref: "#/components/parameters/consistent"}, {$ref: "#/components/parameters/upgrade"}]
       responses:
         "200":
           description: The progress.
@@ -2665,7 +2667,7 @@ paths:
     get:
       operationId: getUpgradePackage
       summary: The upgrade's package and its signers, from the member's own verified copy. 404 if nothing is staged, or the member has no copy.
-      parameters: [{$ref: "#/components/parameters/consistent"}]
+      parameters: [{$ref: "#/components/parameters/consistent"}, {$ref: "#/components/parameters/upgrade"}]
       responses:
         "200":
           description: The package.
@@ -2680,6 +2682,7 @@ paths:
         The upgrade path from the cluster version to another, with the rule and the reason for each hop. 400 for an invalid
         version, 404 when nothing is staged and no version is given, 422 when there is no path.
       parameters:
+        - {$ref: "#/components/parameters/upgrade"}
         - {$ref: "#/components/parameters/consistent"}
         - {name: to, in: query, description: "the target version; default: the staged version", schema: {type: string}}
         - {name: known, in: query, description: "available versions, as in 3.1.3,3.2.2; each may include its package's rules, as in 3.6.0 from 2.9.5 skips 3.3 3.4", schema: {type: string}}
@@ -2694,12 +2697,13 @@ paths:
     get:
       operationId: getUpgradeCheck
       summary: The same as POST.
-      parameters: [{$ref: "#/components/parameters/consistent"}]
+      parameters: [{$ref: "#/components/parameters/consistent"}, {$ref: "#/components/parameters/upgrade"}]
       responses:
         "200": {$ref: "#/components/responses/check"}
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: checkUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: >-
         Report what blocks a run with these options, without changing anything. Every member does a trial run of the staged binary: it reads a copy
         of the records and replays the commands since staging. The request waits for the trial runs. If the result is ok, the run is accepted.

@@ -238,10 +238,10 @@ func (a *API) routeUpgrade() {
 	r.Get(upgrade+"/stage", a.read(viewer, a.uploadProgress).Asks("sha256"))
 	r.Delete(upgrade+"/stage", a.write(operator, a.named(a.unstage)))
 
-	r.Get(upgrade+"/package", a.read(viewer, a.stagedPackage))
-	r.Get(upgrade+"/plan", a.read(viewer, a.planUpgrade).Asks("to", "known"))
-	r.Handle(http.MethodGet, upgrade+"/check", a.read(operator, a.checkUpgrade).WithoutOptions().ThatIsCostly())
-	r.Post(upgrade+"/check", a.write(operator, a.checkUpgrade).WithOptions())
+	r.Get(upgrade+"/package", a.read(viewer, aimed(a.stagedPackage)))
+	r.Get(upgrade+"/plan", a.read(viewer, aimed(a.planUpgrade)).Asks("to", "known"))
+	r.Handle(http.MethodGet, upgrade+"/check", a.read(operator, aimed(a.checkUpgrade)).WithoutOptions().ThatIsCostly())
+	r.Post(upgrade+"/check", a.write(operator, aimed(a.checkUpgrade)).WithOptions())
 	r.Handle(http.MethodGet, upgrade+"/verify", a.read(operator, a.verifyUpgrade).ThatIsCostly())
 	r.Post(upgrade+"/verify", a.write(operator, a.verifyUpgrade))
 
@@ -254,7 +254,7 @@ func (a *API) routeUpgrade() {
 	r.Post(upgrade+"/complete", a.write(operator, a.named(a.completeUpgrade)).WithBody())
 
 	r.Get(upgrade+"/status", a.alwaysReadable(viewer, a.upgradeStatus))
-	r.Get(upgrade+"/progress", a.read(viewer, a.upgradeProgress))
+	r.Get(upgrade+"/progress", a.read(viewer, aimed(a.upgradeProgress)))
 	lines := rest.ListKindOf[report.Line]("transcript", "")
 	r.Get(upgrade+"/transcript", a.list(viewer, lines, a.currentLines))
 	r.Get(upgrade+"/history", a.list(viewer, rest.ListKindOf[view.Past]("history", "id"), a.listHistory))

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"maps"
 	"net/http"
 	"sync/atomic"
@@ -76,8 +77,8 @@ func (a *API) upgradeStatus(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, p, err
 }
 
-func (a *API) upgradeProgress(http.Header, *http.Request) (int, any, error) {
-	m, err := a.Status.Progress()
+func (a *API) upgradeProgress(_ http.Header, r *http.Request) (int, any, error) {
+	m, err := a.Status.Progress(r.Context())
 	return http.StatusOK, m, err
 }
 
@@ -90,13 +91,13 @@ type openProgress struct {
 }
 
 // publicProgress serves anonymous callers from a cache, since they may poll often.
-func (a *API) publicProgress(http.Header, *http.Request) (int, any, error) {
-	p, err := a.rendered(&a.progressCache, func() (any, error) { return a.openNumbers() })
+func (a *API) publicProgress(_ http.Header, r *http.Request) (int, any, error) {
+	p, err := a.rendered(&a.progressCache, func() (any, error) { return a.openNumbers(r.Context()) })
 	return http.StatusOK, p, err
 }
 
-func (a *API) openNumbers() (openProgress, error) {
-	m, err := a.Status.Progress()
+func (a *API) openNumbers(ctx context.Context) (openProgress, error) {
+	m, err := a.Status.Progress(ctx)
 	if err != nil {
 		return openProgress{}, err
 	}

@@ -36,6 +36,7 @@ type Client struct {
 
 	warn       func(string)            // see WithWarnings
 	upgrade    string                  // see ForUpgrade
+	implied    bool                    // upgrade comes from Pinned, and not from the caller
 	run        string                  // see ForRun
 	confirmed  string                  // see Confirming
 	lastStaged *atomic.Pointer[string] // the package staged last, which Start applies to; cleared once it is started or unstaged

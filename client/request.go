@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/confirm"
+	"github.com/theseusd/theseus/model/target"
 )
 
 const (
@@ -145,11 +146,15 @@ func decode(path string, body []byte, into any) error {
 
 // do sends r to the first member that answers, and reads the whole response.
 func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
+	header := http.Header{}
 	if c.confirmed != "" && r.method != http.MethodGet {
-		header := http.Header{confirm.Header: {c.confirmed}}
-		maps.Copy(header, r.header)
-		r.header = header
+		header.Set(confirm.Header, c.confirmed)
 	}
+	if name := c.packageName(); name != "" {
+		header.Set(target.Header, name)
+	}
+	maps.Copy(header, r.header)
+	r.header = header
 	err = c.tryMembers(r.method == http.MethodGet, func(member *Client) (err error) {
 		a, err = member.once(ctx, r)
 		return err

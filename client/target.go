@@ -9,17 +9,41 @@ import (
 	"github.com/theseusd/theseus/model/target"
 )
 
-// ForUpgrade returns a client that acts on one upgrade only. archive is the digest of its package
-// as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While only other runs are on record,
+// ForUpgrade returns a client that acts on one upgrade only. name is that of its package, NAME@VERSION, or the digest
+// of the package as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While only other runs are on record,
 // Start, Pause, Resume, Rollback, Complete, Cancel and Unstage change nothing and return a refusal
 // with code 409, and a Follower returns ErrCleared.
 //
 // Without ForUpgrade, Start applies to the package that the client has just staged, if any. Every
-// other call applies to the recorded upgrade at that moment.
-func (c *Client) ForUpgrade(archive string) *Client {
+// other call applies to the recorded upgrade at that moment. In a cluster with services, Rollback, Complete and Unstage
+// are then refused if that upgrade may be another team's.
+func (c *Client) ForUpgrade(name string) *Client {
 	bound := *c
-	bound.upgrade = archive
+	bound.upgrade = name
+	bound.implied = false
 	return &bound
+}
+
+// Pinned returns a client that acts only on u, which c has read. Unlike ForUpgrade, it does not say that the caller means
+// this upgrade: a request that needs a name through c needs one through the returned client too.
+func (c *Client) Pinned(u Upgrade) *Client {
+	if u.Archive == "" || u.Past {
+		return c
+	}
+	bound := c.ForUpgrade(u.Archive)
+	bound.implied = !c.chosen()
+	return bound
+}
+
+// chosen reports whether the caller has said which upgrade it means.
+func (c *Client) chosen() bool { return c.run != "" || c.upgrade != "" && !c.implied }
+
+// packageName returns the NAME or NAME@VERSION that c is bound to, or "".
+func (c *Client) packageName() string {
+	if c.run != "" || target.IsDigest(c.upgrade) {
+		return ""
+	}
+	return c.upgrade
 }
 
 // act sends a request that acts on an upgrade, and names the upgrade in a header.
@@ -33,6 +57,9 @@ func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
 			r.header = http.Header{}
 		}
 		r.header.Set(target.Header, name)
+		if !c.chosen() {
+			r.header.Set(target.ImpliedHeader, "true")
+		}
 	}
 	a, err := c.do(ctx, r)
 	if err != nil || into == nil {
@@ -59,5 +86,5 @@ func (c *Client) target(ctx context.Context) (name string, err error) {
 
 // replaced reports whether c is bound to an upgrade other than u.
 func (c *Client) replaced(u Upgrade) bool {
-	return c.upgrade != "" && u.Archive != "" && u.Archive != c.upgrade
+	return target.IsDigest(c.upgrade) && u.Archive != "" && u.Archive != c.upgrade
 }

@@ -210,7 +210,7 @@ func (c *Client) Upgrade(ctx context.Context, consistent bool) (Upgrade, error) 
 	return c.status(ctx, query, http.Header{})
 }
 
-// status reads the run that c is bound to. If its package is gone without a completion, or c is not bound, it reads
+// status reads the run that c is bound to. If the package with its digest is gone without a completion, or c is not bound, it reads
 // the run that the member shows by default.
 func (c *Client) status(ctx context.Context, query url.Values, header http.Header) (Upgrade, error) {
 	if name := cmp.Or(c.run, c.upgrade); name != "" {
@@ -219,7 +219,7 @@ func (c *Client) status(ctx context.Context, query url.Values, header http.Heade
 		u, err := c.readStatus(ctx, query, named)
 		var refused *model.Error
 		gone := u.Past && !u.Completed || errors.As(err, &refused) && refused.Model == "runs"
-		if c.run != "" || !gone {
+		if !target.IsDigest(name) || !gone {
 			return u, err
 		}
 	}
@@ -255,6 +255,8 @@ type Upgrade struct {
 
 	// Service is the package's name: "theseus" or that of a service.
 	Service string `json:"service"`
+	// Name is NAME@VERSION in an upgrade of services; see [Client.ForUpgrade].
+	Name string `json:"name,omitempty"`
 	// Point is nil unless the upgrade of a service has a point of no return.
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// UndoWarning names the writes that a rollback may drop, after an offline migration.

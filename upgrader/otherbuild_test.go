@@ -49,7 +49,7 @@ func TestIssues_OtherBuildRemedy(t *testing.T) {
 		t.Errorf("the current release's package is refused: %q", why)
 	}
 	p.Runs = []*model.Upgrade{{Phase: model.PhaseStaged, Archive: a}}
-	if plan, err := control.PlanTo(p, nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {
+	if plan, err := control.PlanTo(p, p.Default(), nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {
 		t.Errorf("plan %+v, %v", plan, err)
 	}
 }

@@ -49,7 +49,7 @@ func TestProfile_ShowsMigrations(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 	c.done(fsm.OpJobEnd, fsm.JobEnd{ID: id, Epoch: 1, To: model.JobDone})
-	got, err := u.Status.Progress()
+	got, err := u.Status.Progress(t.Context())
 	c.do(err)
 	if first := got.Migrations[0]; first.State != "done" || first.Percent != 100 || first.Done != 3 || got.State != "waiting" {
 		t.Errorf("progress after the job: %+v", got)

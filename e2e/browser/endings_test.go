@@ -39,7 +39,7 @@ func TestEndings_SaidOnce(t *testing.T) {
 	answers := map[string]map[string]any{}
 	summaries := map[string]*view.Summary{}
 	endings.Each(t, func(_ *testing.T, name string, e endings.Ending[ledger.Picture]) { // its clock is not for a browser
-		if !up.Completed { // otherwise the ship is at rest
+		if !e.Picture.Default().Completed { // otherwise the ship is at rest
 			answers[name], summaries[name] = answersOfEnding(e)
 		}
 	})

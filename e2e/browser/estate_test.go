@@ -62,7 +62,7 @@ func answersOf(p ledger.Picture) map[string]any {
 	answers := map[string]any{}
 	for _, up := range p.Runs {
 		profile := report.Profile(p, up)
-		profile.Params["actions"] = []view.Action{report.ActionFor(up, report.PauseAction()), report.ActionFor(up, report.UnstageAction(up))}
+		profile.Params["actions"] = []view.Action{report.ActionFor(up, report.PauseAction(up)), report.ActionFor(up, report.UnstageAction(up))}
 		answers["runs/"+up.ID+"/status"] = profile
 		for _, row := range up.Members {
 			status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedYes, NeedsRestart: []string{}}

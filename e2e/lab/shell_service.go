@@ -20,7 +20,7 @@ func (s ShellService) Build(ctx context.Context, c *Cluster, version string) (fi
 		`running-version: read -r version < "$THESEUS_ROOT/opt/` + s.Name + `/version"; echo $version` + "\n" + s.Fields
 	err = errors.Join(os.MkdirAll(m.Dir+"/dist", 0o755), os.WriteFile(m.Dir+"/service.yaml", []byte(manifest), 0o644),
 		os.WriteFile(m.Dir+"/dist/version", []byte(version+"\n"), 0o644))
-	if file = m.Dir + "/" + version + ".zip"; err == nil {
+	if file = m.Dir + "/" + s.Name + "-" + version + ".zip"; err == nil {
 		_, err = c.CLI(ctx, m, "package", "build", m.Dir+"/service.yaml", "-o", file)
 	}
 	return file, err

@@ -3,6 +3,7 @@ package kind
 import (
 	"cmp"
 
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/spec"
 	"github.com/theseusd/theseus/model/target"
@@ -12,15 +13,23 @@ import (
 // a package may be open, so those are named by ID.
 func Command(up *model.Upgrade, verb string) string {
 	if Of(up).HasPackage || up.Runs == 0 {
-		return CommandFor("", verb)
+		return PackageCommand(target.Long(up.Archive), verb)
 	}
 	return CommandFor(up.ID, verb)
+}
+
+// PackageCommand is like Command for the package with a name from target.Long, which may be "".
+func PackageCommand(name, verb string) string {
+	if name == "" {
+		return "theseus system upgrade " + verb
+	}
+	return "theseus system upgrade " + verb + " " + shellword.Quote(name)
 }
 
 // CommandFor is like Command for the run with an ID, or for the staged package if id is "".
 func CommandFor(id, verb string) string {
 	if id == "" {
-		return "theseus system upgrade " + verb
+		return PackageCommand("", verb)
 	}
 	renamed := map[string]string{"status": "show", "start": "resume", "unstage": "stop", "complete": "stop"}
 	return "theseus run " + cmp.Or(renamed[verb], verb) + " " + target.Short(id)
@@ -32,7 +41,12 @@ const DiscardEffect = "end this run, and undo nothing"
 // ChoicesOf returns the commands that the status of a run offers.
 func ChoicesOf(up *model.Upgrade) spec.Choices {
 	if k := Of(up); k.HasPackage {
-		return k.Choices
+		choices := k.Choices
+		choices.Rollback.Command = Command(up, "rollback")
+		choices.Complete.Command = Command(up, "complete")
+		choices.Stop.Command = Command(up, "unstage")
+		choices.Discard.Command = Command(up, "unstage")
+		return choices
 	}
 	stop := Command(up, "unstage")
 	return spec.Choices{

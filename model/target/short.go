@@ -10,6 +10,9 @@ import (
 // wholeID matches the ID of a run: its time in milliseconds, a random part, and the number of a later start.
 var wholeID = lazyregexp.New(`^([0-9a-f]{12})-[A-Z2-7]{26,}(-\d+)?$`)
 
+// shortID matches what Short returns.
+var shortID = lazyregexp.New(`^[0-9a-f]{12}(-\d+)?$`)
+
 // Short returns the ID of a run as it is shown: without its random part. An ID of another form stays whole.
 func Short(id string) string { return wholeID.ReplaceAllString(id, "$1$2") }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
@@ -130,7 +131,7 @@ func (t *Task) runOnce(ctx context.Context, c onceCommand) error {
 	}
 	if up := t.Upgrade; c.Command == manifest.Finalize {
 		if failed != "" {
-			failed += "; nothing was reverted: fix the cause, and repeat finalize with `theseus system upgrade start`"
+			failed += "; nothing was reverted: fix the cause, and repeat finalize with `" + kind.Command(up, "start") + "`"
 			note = string(model.PhaseFailed) + ": " + failed
 		}
 		t.Outcome = rollout.Action{Op: fsm.OpServiceFinalize,

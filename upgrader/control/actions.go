@@ -27,7 +27,7 @@ func actions(p ledger.Picture, up *model.Upgrade, voters []string) []view.Action
 	offer(starts, report.StartAction(up, force))
 	offer(up.Schedule != nil || rollout.MovesBack(up), report.CancelAction(up))
 	offer(change(resumable), report.ResumeAction(up))
-	offer(change(pausable) && !up.Stop, report.PauseAction())
+	offer(change(pausable) && !up.Stop, report.PauseAction(up))
 	offer(rollout.HeldAtPoint(up) && !rollout.Resting(up) || change(completable) && nothingLeftBehind(p, up), report.CompleteAction(up))
 	offer(change(reversible) && (up.Phase != model.PhaseFailed || up.Back != model.BackDone && report.RanTarget(p, up) || up.Outage.BarsRollback()), report.RollbackAction(p, up))
 	offer(removable(p, up) == nil && !up.Stop, report.UnstageAction(up))

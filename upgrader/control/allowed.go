@@ -71,7 +71,8 @@ func revertible(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	case up.NoReturn != nil:
 		return false, report.RefuseRollback(p, up)
 	case up.Runs == 0 && up.Outage == nil:
-		return false, model.Problemf(model.Conflict, "%s was not started: there is nothing to roll back; `theseus system upgrade unstage` deletes it", kind.Of(up).Name(up.Archive))
+		return false, model.Problemf(model.Conflict, "%s was not started: there is nothing to roll back; `%s` deletes it",
+			kind.Of(up).Name(up.Archive), kind.Command(up, "unstage"))
 	case up.Completed:
 		return false, report.RefuseCompleted(up)
 	case up.Stop:
@@ -106,7 +107,7 @@ func removable(p ledger.Picture, up *model.Upgrade) error {
 	}
 	if step := completionStep(up); step != "" {
 		return model.Problemf(model.Conflict, "%s was not unstaged, because that would complete it and run %s: "+
-			"use `theseus system upgrade complete` first, or `theseus system upgrade rollback`", up.Archive.Title(), step)
+			"use `%s` first, or `%s`", up.Archive.Title(), step, kind.Command(up, "complete"), kind.Command(up, "rollback"))
 	}
 	if up.OfServices() {
 		return nil // its unfinished migrations stay on record as owed

@@ -38,11 +38,15 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	}
 	p, up, err := s.lookForTarget(ctx)
 	if err != nil {
+		_, err = s.completedEarlier(ctx, err)
 		return err
 	}
 	up = p.OrRelease(up) // including one that was unstaged while a member lagged
 	if up == nil {
 		return report.RefuseAbsent(p)
+	}
+	if err := requireName(ctx, p, up, "complete", by); err != nil {
+		return err
 	}
 	if rollout.HeldAtPoint(up) && !rollout.Resting(up) {
 		if len(without) > 0 {
@@ -74,7 +78,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	}
 	err = s.Propose(ctx, fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: up.ID, Version: up.Archive.Version, Without: ids, Note: note})
 	if errors.Is(err, fsm.ErrConflict) {
-		return model.Problemf(model.Conflict, "the upgrade changed while it was being completed: %s and try again", report.StatusHint)
+		return model.Problemf(model.Conflict, "the upgrade changed while it was being completed: %s and try again", report.Hint(up))
 	}
 	if err == nil && service.Unfinalized(up) != "" {
 		return s.awaitFinalize(ctx, up)
@@ -152,15 +156,16 @@ func completeWithout(p ledger.Picture, run *model.Upgrade, named []string, unwel
 	up := service.ShownPass(run)
 	for _, m := range p.Members {
 		lags := report.Lags(up, m)
+		without := kind.Command(up, "complete") + " --without " + m.Name
 		switch {
 		case !lags && unwell[m.ID] == "":
 			continue
 		case slices.Contains(named, m.Name) || slices.Contains(named, m.ID):
 		case lags:
-			reasons = append(reasons, fmt.Sprintf("%s: %s, remove it with `theseus system ha remove %s`, or complete without it: `theseus system upgrade complete --without %s`",
-				m.Name, report.FollowText(up, m), m.Name, m.Name))
+			reasons = append(reasons, fmt.Sprintf("%s: %s, remove it with `theseus system ha remove %s`, or complete without it: `%s`",
+				m.Name, report.FollowText(up, m), m.Name, without))
 		default:
-			reasons = append(reasons, fmt.Sprintf("%s: fix the cause, roll back, or complete anyway: `theseus system upgrade complete --without %s`", unwell[m.ID], m.Name))
+			reasons = append(reasons, fmt.Sprintf("%s: fix the cause, roll back, or complete anyway: `%s`", unwell[m.ID], without))
 		}
 		ids = append(ids, m.ID)
 	}

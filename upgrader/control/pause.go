@@ -36,7 +36,7 @@ func pauseRefusal(up *model.Upgrade, j *model.Job) error {
 	case j != nil && (j.State == model.JobWaiting || j.State == model.JobRunning):
 		return model.Problemf(model.Conflict, "no member waits for its turn, but data is being migrated: `theseus jobs pause %s` pauses that", j.ID)
 	case up.Rollback != "":
-		return model.Problemf(model.Conflict, "the rollback has not started yet, and can be paused once it has: %s", report.StatusHint)
+		return model.Problemf(model.Conflict, "the rollback has not started yet, and can be paused once it has: %s", report.Hint(up))
 	}
 	return model.Problemf(model.Conflict, "the %s is %s, and only one in progress can be paused: %s",
 		report.Noun(up), up.Phase, report.Hint(up))

@@ -30,10 +30,9 @@ const (
 const maxKnown = 500
 
 // PlanTo returns the plan from the cluster version to version, using the staged package and the releases in
-// known. An empty version means the staged one. past holds the ended upgrades, newest first.
-func PlanTo(p ledger.Picture, past []model.Upgrade, version string, known []string) (model.Plan, error) {
+// known. An empty version means that of up. past holds the ended upgrades, newest first.
+func PlanTo(p ledger.Picture, up *model.Upgrade, past []model.Upgrade, version string, known []string) (model.Plan, error) {
 	if version == "" {
-		up := p.Default()
 		if up == nil {
 			return model.Plan{}, report.RefuseAbsent(p)
 		}

@@ -45,7 +45,7 @@ func TestPlan_StepDurations(t *testing.T) {
 			staged([]model.Progress{{ID: "n1", Step: model.StepWaiting}, {ID: "n2", Step: model.StepExcluded}, {ID: "n3", Step: model.StepWaiting}}), past},
 		{"data to expand and to migrate", "1.1.0", "checking rolling=39s verifying=11s migrating soaking=30m", staged(nil, model.Expand, model.Migrate), past},
 	} {
-		plan, err := PlanTo(ledger.Picture{Cluster: model.Cluster{Version: "1.0.0", Level: 6}, Members: members, Runs: sample.Runs(c.up)}, c.past, c.to, []string{c.to})
+		plan, err := PlanTo(ledger.Picture{Cluster: model.Cluster{Version: "1.0.0", Level: 6}, Members: members, Runs: sample.Runs(c.up)}, c.up, c.past, c.to, []string{c.to})
 		var got []string
 		for _, s := range plan.Steps {
 			got = append(got, strings.TrimSuffix(s.Step+"="+s.Takes, "="))

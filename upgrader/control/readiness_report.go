@@ -35,7 +35,10 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	if err != nil {
 		return model.CheckReport{}, err
 	}
-	p, up := p.Targeted(ctx)
+	p, up, err := p.Target(ctx)
+	if err != nil {
+		return model.CheckReport{}, err
+	}
 	options, found, err := c.Obstacles(ctx, p, up, o, Everything)
 	if err != nil {
 		return model.CheckReport{}, err
@@ -161,7 +164,7 @@ func (c *Checker) answerCheck(ctx context.Context, in json.RawMessage) (any, err
 		return nil, err
 	}
 	if up.Phase.Status() == "working" {
-		return nil, model.Problemf(model.Conflict, "the upgrade is in progress, and has its own trial runs: %s", report.StatusHint)
+		return nil, model.Problemf(model.Conflict, "the upgrade is in progress, and has its own trial runs: %s", report.Hint(up))
 	}
 	return c.Jobs.Try(ctx, up), nil
 }

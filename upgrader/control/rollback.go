@@ -25,12 +25,13 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []string) error {
 	restored := slices.Contains(ignore, model.IgnoreData)
 	p, up, err := s.current(ctx)
-	switch {
-	case up == nil && p.Staging == nil && p.Release != nil && p.Release.Completed:
-		return report.RefuseCompleted(p.Release)
-	case err != nil:
+	if err != nil {
+		return s.refuseEnded(ctx, p, err)
+	}
+	if err := requireName(ctx, p, up, "rollback", by); err != nil {
 		return err
-	case (up.Phase == model.PhaseReverting || up.Rollback != "") && up.Paused != nil:
+	}
+	if (up.Phase == model.PhaseReverting || up.Rollback != "") && up.Paused != nil {
 		return s.Resume(ctx, by)
 	}
 	check := reversible
@@ -60,6 +61,19 @@ func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []stri
 		c.Ignore = ignore
 	}
 	return explainConflict(s.Propose(ctx, fsm.OpUpgradeRollback, c), "rolled back")
+}
+
+// refuseEnded explains err, the error of a rollback that has found no run, by the completion of the upgrade that it means.
+func (s *Service) refuseEnded(ctx context.Context, p ledger.Picture, err error) error {
+	release := p.OrRelease(p.Default())
+	if model.KindOf(err) == model.NotFound && release != nil && release.Completed {
+		return report.RefuseCompleted(release)
+	}
+	past, err := s.completedEarlier(ctx, err)
+	if err != nil {
+		return err
+	}
+	return report.RefuseCompleted(past)
 }
 
 // refuseRisks refuses a rollback whose undo may drop writes, or has no copy, unless the operator ignores that. The

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
@@ -38,16 +37,12 @@ type Service struct {
 // record. Each command then carries that run's ID, so it also fails with a conflict if the run is replaced later.
 func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, *model.Upgrade, error) {
 	p, err := s.Look()
-	p, up := p.Targeted(ctx)
-	switch {
-	case err != nil:
-	case p.Staging != nil:
-		err = target.Check(ctx, p.Staging.Archive)
-	case p.OrRelease(up) != nil:
-		err = target.CheckRun(ctx, p.OrRelease(up))
-	}
 	if err != nil {
-		return p, up, err
+		return p, nil, err
+	}
+	p, up, err := p.Target(ctx)
+	if err != nil {
+		return p, nil, err
 	}
 	return p, up, checkConfirmed(ctx, p, p.OrRelease(up))
 }

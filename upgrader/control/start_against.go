@@ -51,10 +51,10 @@ func CheckAgainstRecords(p ledger.Picture, up *model.Upgrade, voters []string, o
 		return o.Options, checkRollingBack(up)
 	case up.Phase == model.PhaseFinished && !up.Completed:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished and not completed",
-			"complete it with `theseus system upgrade complete`, after which it cannot be rolled back any more, then stage another package")}
+			"complete it with `"+kind.Command(up, "complete")+"`, after which it cannot be rolled back any more, then stage another package")}
 	case up.Phase == model.PhaseFinished:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished",
-			"unstage it with `theseus system upgrade unstage`, then stage another package")}
+			"unstage it with `"+kind.Command(up, "unstage")+"`, then stage another package")}
 	}
 	options, found := o.resolve(p, up)
 	if options.Beside() && preflight.Refuse(found) != nil {
@@ -66,7 +66,7 @@ func CheckAgainstRecords(p ledger.Picture, up *model.Upgrade, voters []string, o
 	found = append(found, checkRollingBack(up)...)
 	if failed := p.Cluster.FailedBefore(up.Archive); failed != "" && !o.Options.Force {
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
-			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
+			"unstage it with `"+kind.Command(up, "unstage")+"` and stage another package, or retry it with --force"))
 	}
 	if m := p.OldestMaintenance(); m != nil && !options.Beside() {
 		found = append(found, preflight.Hard(findingMaintenance, report.MaintenanceText(p, m), ""))

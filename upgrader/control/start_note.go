@@ -78,7 +78,7 @@ func completionText(p ledger.Picture, up *model.Upgrade, o model.Options) string
 		case point.Passed != "":
 			return "is past its point of no return"
 		case o.Hold:
-			before = "waits for `theseus system upgrade complete`"
+			before = "waits for `" + kind.Command(up, "complete") + "`"
 		case o.Soak > 0 && !service.StartsAtPoint(up):
 			before = "soaks for " + timetext.Span(o.Soak)
 		}
@@ -90,7 +90,7 @@ func completionText(p ledger.Picture, up *model.Upgrade, o model.Options) string
 	}
 	switch {
 	case o.Hold, o.Mode == model.ModeBackground:
-		return "waits for `theseus system upgrade complete` at the end, and " + back
+		return "waits for `" + kind.Command(up, "complete") + "` at the end, and " + back
 	case o.Soak > 0:
 		return fmt.Sprintf("soaks for %s at the end, %s, and completes", timetext.Span(o.Soak), back)
 	}

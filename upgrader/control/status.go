@@ -60,7 +60,7 @@ func (r rendered) isFresh() bool {
 // records change, so the caller must not modify it.
 func (r *Status) Profile() (model.Profile, error) { return r.ProfileOf("") }
 
-// ProfileOf is like Profile for the run with an ID or a digest, which may be in the history.
+// ProfileOf is like Profile for the run with a name of package target, which may be in the history.
 func (r *Status) ProfileOf(name string) (model.Profile, error) {
 	index, unable, noLeader := r.Records.Applied(), r.unable(), r.Cluster.NoLeader()
 	r.mu.Lock()
@@ -118,6 +118,11 @@ func (r *Status) renderPast(p ledger.Picture, name string) (model.Profile, error
 			return report.PastProfile(p, up), err
 		}
 	}
+	for _, up := range p.Runs {
+		if err := target.CheckVersion(name, up.Archive); err != nil {
+			return model.Profile{}, err
+		}
+	}
 	return model.Profile{}, report.RefuseUnknownRun(name)
 }
 
@@ -127,6 +132,9 @@ func (r *Status) render(name string, unable map[string]string, noLeader string) 
 		return model.Profile{}, err
 	}
 	p, up := p.Targeted(target.With(context.Background(), name))
+	if s := p.Staging; s != nil && target.IsPackage(name) && target.NamesArchive(name, s.Archive) {
+		return model.Profile{}, report.RefuseAbsent(p) // and not the upgrade that this one is about to replace
+	}
 	if name != "" {
 		if err := target.CheckUnique(name, p.Runs); err != nil {
 			return model.Profile{}, err
@@ -243,9 +251,28 @@ func (r *Status) down() (map[string]bool, error) {
 	})
 }
 
-// Progress reports the migrations of the recorded upgrade, or of the previous one; see report.WithData.
-func (r *Status) Progress() (model.MigrationReport, error) {
-	return r.dataReport(func(p ledger.Picture) *model.Upgrade { return report.WithData(p, p.Default()) })
+// Progress reports the migrations of the upgrade that ctx names. Without a name they may be those of the previous one;
+// see report.WithData.
+func (r *Status) Progress(ctx context.Context) (model.MigrationReport, error) {
+	if target.Name(ctx) == "" {
+		return r.dataReport(func(p ledger.Picture) *model.Upgrade { return report.WithData(p, p.Default()) })
+	}
+	p, up, err := r.lookForTarget(ctx)
+	if err != nil {
+		return model.MigrationReport{}, err
+	}
+	if up = p.OrRelease(up); up == nil {
+		return model.MigrationReport{}, report.RefuseAbsent(p)
+	}
+	return r.dataReport(func(p ledger.Picture) *model.Upgrade { return p.ByID(up.ID) })
+}
+
+func (r *Status) lookForTarget(ctx context.Context) (ledger.Picture, *model.Upgrade, error) {
+	p, err := r.Look()
+	if err != nil {
+		return p, nil, err
+	}
+	return p.Target(ctx)
 }
 
 // Features lists this version's features, and why any of them are off. A feature is usable only if the
@@ -300,8 +327,8 @@ func (r *Status) expected(p ledger.Picture, up *model.Upgrade) (end string, err 
 }
 
 // Plan returns the upgrade path from the cluster version to the version to; see PlanTo.
-func (r *Status) Plan(to string, known []string) (model.Plan, error) {
-	p, err := r.Look()
+func (r *Status) Plan(ctx context.Context, to string, known []string) (model.Plan, error) {
+	p, up, err := r.lookForTarget(ctx)
 	if err != nil {
 		return model.Plan{}, err
 	}
@@ -309,9 +336,9 @@ func (r *Status) Plan(to string, known []string) (model.Plan, error) {
 	if err != nil {
 		return model.Plan{}, err
 	}
-	made, err := PlanTo(p, past, to, known)
+	made, err := PlanTo(p, up, past, to, known)
 	if err == nil && made.Service != "" && r.Companions != nil {
-		made.Warn = append(made.Warn, r.Companions(p, p.Default())...)
+		made.Warn = append(made.Warn, r.Companions(p, up)...)
 	}
 	return made, err
 }

@@ -28,18 +28,25 @@ func (s *Service) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 	}
 	if up := up; kind.Of(up).HasPackage && up.Status() == "finished" && !up.Completed {
 		return model.Unstaged{}, model.Problemf(model.Conflict, "%s has finished, so nothing is left to stop: "+
-			"use `theseus system upgrade complete` or `theseus system upgrade rollback`", kind.Of(up).Name(up.Archive))
+			"use `%s` or `%s`", kind.Of(up).Name(up.Archive), kind.Command(up, "complete"), kind.Command(up, "rollback"))
 	}
 	return s.unstage(ctx, p, up, by)
 }
 
 func (s *Service) unstage(ctx context.Context, p ledger.Picture, up *model.Upgrade, by string) (outcome model.Unstaged, err error) {
 	if p.Staging != nil {
+		upload := &model.Upgrade{ID: p.Staging.ID, Archive: p.Staging.Archive, By: p.Staging.Uploader}
+		if err := requireName(ctx, p, upload, "unstage", by); err != nil {
+			return outcome, err
+		}
 		err := s.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
 		return outcome, explainConflict(err, "deleted")
 	}
 	if up == nil {
 		return outcome, report.RefuseAbsent(p)
+	}
+	if err := requireName(ctx, p, up, "unstage", by); err != nil {
+		return outcome, err
 	}
 	if up.Phase.Status() == "working" {
 		// A conflict is not retried: if the upgrade has just finished, that would make it permanent.

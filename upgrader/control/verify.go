@@ -53,7 +53,7 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 		return model.VerifyReport{}, err
 	}
 	if up := p.OrRelease(p.Default()); up != nil && up.Status() == "working" && !spec.Baking(up) {
-		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.StatusHint)
+		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.Hint(up))
 	}
 	own := p
 	own.Runs = lists.Without(p.Runs, func(up *model.Upgrade) bool { return up != p.Own() })

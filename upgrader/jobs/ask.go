@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -25,7 +26,8 @@ func (r *Runner) Trigger(ctx context.Context, action, by, reason string) (j mode
 		return j, false, err
 	case last.OfService() != nil && last.OfService().Stage != "":
 		return j, false, model.Problemf(model.Conflict, "%s belongs to the outage of %s, which stops and starts the service: "+
-			"`theseus system upgrade why` shows how to try again", action, last.OfService().Package).About("jobs", last.ID)
+			"`%s` shows how to try again", action, last.OfService().Package,
+			kind.PackageCommand(last.OfService().Package, "why")).About("jobs", last.ID)
 	case last != nil && last.State == model.JobFailed:
 		err = r.propose(ctx, fsm.OpJobTrigger, fsm.JobAsk{ID: last.ID, Note: "triggered by " + by})
 		return r.answer(last.ID, false, err)
@@ -156,8 +158,8 @@ func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 		return j, err
 	} else if needed && j.OfService() != nil {
 		return j, model.Problemf(model.Conflict, "%s has failed, and its upgrade needs it: retry it with "+
-			"`theseus jobs run %[1]s`, or end the upgrade with `theseus system upgrade unstage`",
-			j.Action).About("jobs", id)
+			"`theseus jobs run %[1]s`, or end the upgrade with `%s`",
+			j.Action, kind.PackageCommand(j.OfService().Package, "unstage")).About("jobs", id)
 	} else if needed {
 		return j, model.Problemf(model.Conflict, "%s is a migration that an upgrade needs, so it cannot be cancelled: pause it with `theseus jobs pause %s`, or roll back with `theseus system upgrade rollback`", j.Action, id).About("jobs", id)
 	}

@@ -1,13 +1,11 @@
 package ledger
 
 import (
-	"context"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
-	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -53,19 +51,6 @@ func (p Picture) Default() *model.Upgrade {
 		return nil
 	}
 	return p.Runs[0]
-}
-
-// Targeted returns the run that ctx names, or else the default. The returned Picture lacks an upload that does not
-// concern the named run.
-func (p Picture) Targeted(ctx context.Context) (Picture, *model.Upgrade) {
-	up := firstOf(p.Runs, func(up *model.Upgrade) bool { return target.Names(target.Name(ctx), up) })
-	if up == nil {
-		return p, p.Default()
-	}
-	if fsm.Keyed(p.Cluster.Level, up) && !up.Completed {
-		p.Staging = nil
-	}
-	return p, up
 }
 
 // Staged returns the run of the staged package.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/logtail"
 	"github.com/theseusd/theseus/upgrader/jobs"
@@ -60,7 +61,8 @@ func (r *Runner) Complete(ctx context.Context, p ledger.Picture, up *model.Upgra
 // check finds unmigrated data. In the second case the migration is scheduled again.
 func (r *Runner) Ready(ctx context.Context, p ledger.Picture, up *model.Upgrade) error {
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
-		return model.Problemf(model.Conflict, "the upgrade to %s waits for %s; `theseus system upgrade progress` shows the progress", up.Archive.Version, report.DataText(p, up, names))
+		return model.Problemf(model.Conflict, "the upgrade to %s waits for %s; `%s` shows the progress",
+			up.Archive.Version, report.DataText(p, up, names), kind.Command(up, "progress"))
 	}
 	left, err := r.finalCheck(ctx, up, func() {})
 	if err != nil || len(left) == 0 {

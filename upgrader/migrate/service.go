@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -93,8 +94,8 @@ func refuseServing(p ledger.Picture, c fsm.JobMigrate) error {
 
 func refuseEarly(up *model.Upgrade, name string) error {
 	return model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: "+
-		"`theseus system upgrade progress` shows the progress",
-		name, up.Archive.Title(), report.Ripeness(up.Archive.Migration(name).Phase))
+		"`%s` shows the progress",
+		name, up.Archive.Title(), report.Ripeness(up.Archive.Migration(name).Phase), kind.Command(up, "progress"))
 }
 
 func refuseAtStart(m model.Migration) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -17,7 +18,8 @@ const chooseStage = "stage a package with `theseus system upgrade stage FILE`"
 func Absent(p ledger.Picture) (what, remedy string) {
 	switch {
 	case p.Staging != nil:
-		return stagingText(p), "`theseus system upgrade status --follow` waits for it, and `theseus system upgrade unstage` cancels it; " +
+		unstage := kind.PackageCommand(target.Long(p.Staging.Archive), "unstage")
+		return stagingText(p), "`theseus system upgrade status --follow` waits for it, and `" + unstage + "` cancels it; " +
 			"to leave out a slow member, stage it again with `--exclude NAME`"
 	case p.Release != nil && p.Release.Completed:
 		return "nothing is staged; the upgrade to " + CompletedText(p.Release), chooseStage

@@ -16,17 +16,18 @@ func offer(command, effect string) choice { return spec.Offer(command, effect) }
 
 const unstageCommand = "theseus system upgrade unstage"
 
-// The operator's choices for the staged package.
-var (
-	chooseStart = offer("theseus system upgrade start",
-		"continue where it stopped, once `theseus system upgrade check` finds no problems")
-	chooseAgain   = offer("theseus system upgrade start", "upgrade to the new version again")
-	chooseForce   = offer("theseus system upgrade start --force", "retry this build, which failed before")
-	choosePause   = offer("theseus system upgrade pause", "pause after the current step")
-	chooseResume  = offer("theseus system upgrade resume", "")
-	chooseBack    = kind.Self.Choices.Rollback
-	chooseUnstage = offer(unstageCommand, "")
-)
+// offerOn returns the choice of a subcommand of `theseus system upgrade` for a run.
+func offerOn(up *model.Upgrade, verb, effect string) choice {
+	return offer(kind.Command(up, verb), effect)
+}
+
+func chooseForce(up *model.Upgrade) choice {
+	return offer(kind.Command(up, "start")+force, "retry this build, which failed before")
+}
+
+func choosePause(up *model.Upgrade) choice {
+	return offerOn(up, "pause", "pause after the current step")
+}
 
 // chooseLog returns the choice that shows the log of a job. args begin with its ID.
 func chooseLog(args string) choice {

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/service/outage"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -18,10 +19,11 @@ const force = " --force"
 
 // StartCommand returns the command that starts the upgrade to a staged package.
 func StartCommand(c model.Cluster, a model.Archive) string {
+	command := kind.PackageCommand(target.Long(a), "start")
 	if c.FailedBefore(a) != "" {
-		return "theseus system upgrade start" + force
+		return command + force
 	}
-	return "theseus system upgrade start"
+	return command
 }
 
 // packageCommand returns the command that upgrades to a version whose package is not staged. It adds --force
@@ -45,8 +47,9 @@ func packageCommand(p ledger.Picture, version string) string {
 	return command
 }
 
-func actionOf(id, method, path, effect, undo string) view.Action {
-	return view.Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
+func actionOf(up *model.Upgrade, id, method, path, effect, undo string) view.Action {
+	return view.Action{ID: id, Command: kind.PackageCommand(target.Long(up.Archive), id),
+		Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
 }
 
 // ActionFor returns the action for one of several runs. An action for the staged package stays as it is.
@@ -62,7 +65,7 @@ func ActionFor(up *model.Upgrade, a view.Action) view.Action {
 
 // StartAction returns the action that starts an upgrade, or continues a failed one.
 func StartAction(up *model.Upgrade, forced bool) view.Action {
-	a := actionOf("start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")
+	a := actionOf(up, "start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")
 	if point := PointOf(up); point != nil {
 		a.Undo = "rollback, until the point of no return: " + strings.Join(point.When, ", ")
 	}
@@ -79,19 +82,19 @@ func StartAction(up *model.Upgrade, forced bool) view.Action {
 // migrations so far.
 func CancelAction(up *model.Upgrade) view.Action {
 	if up.Schedule != nil {
-		return actionOf("cancel", "DELETE", "run", "the scheduled start is cancelled, and the package stays staged", "start")
+		return actionOf(up, "cancel", "DELETE", "run", "the scheduled start is cancelled, and the package stays staged", "start")
 	}
-	return actionOf("cancel", "DELETE", "run", "the rollback is cancelled, and the upgrade continues", "rollback")
+	return actionOf(up, "cancel", "DELETE", "run", "the rollback is cancelled, and the upgrade continues", "rollback")
 }
 
 // ResumeAction returns the action that resumes a paused run.
 func ResumeAction(up *model.Upgrade) view.Action {
-	return actionOf("resume", "POST", "resume", "the "+Noun(up)+" continues where it paused", "pause")
+	return actionOf(up, "resume", "POST", "resume", "the "+Noun(up)+" continues where it paused", "pause")
 }
 
 // PauseAction returns the action that pauses after the current step.
-func PauseAction() view.Action {
-	return actionOf("pause", "POST", "pause", "the current step ends, and no new step starts", "resume")
+func PauseAction(up *model.Upgrade) view.Action {
+	return actionOf(up, "pause", "POST", "pause", "the current step ends, and no new step starts", "resume")
 }
 
 // CompleteAction returns the action that completes an upgrade, or approves its point of no return.
@@ -100,16 +103,16 @@ func CompleteAction(up *model.Upgrade) view.Action {
 	if rollout.HeldAtPoint(up) {
 		effect = "the next host passes the point of no return: " + rollout.PointText(up, up.Pass)
 	}
-	return actionOf("complete", "POST", "complete", effect, "")
+	return actionOf(up, "complete", "POST", "complete", effect, "")
 }
 
 // RollbackAction returns the action that reverts every member.
 func RollbackAction(p ledger.Picture, up *model.Upgrade) view.Action {
-	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
+	a := actionOf(up, "rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
 	if risks := undoRisks(p, up); len(risks) > 0 {
 		path := "rollback?ignore=" + strings.Join(risks, ",")
-		a = actionOf("rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up, risks), "start")
-		a.Command = outage.RollbackCommand(risks)
+		a = actionOf(up, "rollback", "POST", path, "all instances stop, and "+outage.UndoWarning(up, risks), "start")
+		a.Command = rollbackCommand(up, risks)
 	}
 	if warning := rollbackWarning(up); warning != "" {
 		a.Effect += "; " + warning
@@ -137,5 +140,5 @@ func UnstageAction(up *model.Upgrade) view.Action {
 	} else if kind.Of(up).HasPackage {
 		effect += "; then another one can be staged"
 	}
-	return actionOf("unstage", "DELETE", "stage", effect, "")
+	return actionOf(up, "unstage", "DELETE", "stage", effect, "")
 }

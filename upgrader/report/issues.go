@@ -82,7 +82,7 @@ func memberFailures(p ledger.Picture, up *model.Upgrade, row model.Progress) []s
 func afterRevert(p ledger.Picture, up *model.Upgrade) string {
 	upgraded := func(row model.Progress) bool { return row.Step == model.StepDone }
 	if slices.ContainsFunc(up.Members, upgraded) && RollbackPossible(p, up) {
-		return "`theseus system upgrade rollback` reverts the members that were upgraded"
+		return quoted(up, "rollback") + " reverts the members that were upgraded"
 	}
-	return "`theseus system upgrade unstage` deletes that upgrade"
+	return quoted(up, "unstage") + " deletes that upgrade"
 }

@@ -20,12 +20,9 @@ import (
 // The job on record is only the latest one, so the names come from the phases that are due. Expand and migrate run before
 // the completion, while a rollback is still a way out. Contract and task run after it, and then none may be offered.
 func migrationWait(p ledger.Picture, up *model.Upgrade, w *view.WaitingFor) {
-	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{chooseBack}
+	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []choice{kind.ChoicesOf(up).Rollback}
 	if up.Completed {
 		names, back = rollout.Unfinished(up, model.Contract, model.Task), nil
-	}
-	if up.OfServices() && !up.Completed {
-		back = []choice{kind.ChoicesOf(up).Rollback}
 	}
 	if p.JobOf(up).OfService() != nil && !slices.Contains(names, p.JobOf(up).Action) { // an operator repeats an earlier phase
 		names = slices.Insert(names, 0, p.JobOf(up).Action)
@@ -130,7 +127,7 @@ func undoWait(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
 	}
 	w.Subject = fmt.Sprintf("the data migrations to be undone, then every member is reverted (asked by %s): %s",
 		up.Rollback, strings.Join(names, ", "))
-	forward := offer("theseus system upgrade cancel", "no rollback, and the data is migrated again")
+	forward := offerOn(up, "cancel", "no rollback, and the data is migrated again")
 	switch {
 	case j == nil:
 		w.Options = []choice{spec.Wait, forward}
@@ -152,7 +149,7 @@ func undoWait(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
 	if up.Paused != nil {
 		w.Await(view.Operator, "paused by "+up.Paused.By+"; then for "+w.Whom("the operator"))
 		w.Since = up.Paused.Since
-		w.Options = []choice{chooseResume, forward}
+		w.Options = []choice{offerOn(up, "resume", ""), forward}
 	}
 	return w
 }

@@ -205,6 +205,6 @@ func missedMigrationsWait(p ledger.Picture, up *model.Upgrade) *view.WaitingFor 
 	default:
 		w.Subject += ", which are done"
 	}
-	w.Options = append(w.Options, chooseUnstage)
+	w.Options = append(w.Options, offerOn(up, "unstage", ""))
 	return w
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -20,5 +21,5 @@ func resyncChoice(p ledger.Picture, up *model.Upgrade) string {
 		}
 	}
 	return fmt.Sprintf("make an empty file named resync in the data directory of %s, and restart it: it copies the other members' records, which %s can read; then %s",
-		p.Members[up.Proof.Member].Name, up.From, chooseBack)
+		p.Members[up.Proof.Member].Name, up.From, kind.ChoicesOf(up).Rollback)
 }

@@ -301,11 +301,11 @@ func doneText(up *model.Upgrade) string {
 	case up.Phase != model.PhaseFinished:
 		return text + "the upgrade continues automatically"
 	case up.Options.Mode == model.ModeBackground && up.OfServices():
-		return text + "the completion waits for an operator: `theseus system upgrade complete`"
+		return text + "the completion waits for an operator: " + quoted(up, "complete")
 	case up.Options.Mode == model.ModeBackground:
-		return text + "the final check and the completion wait for an operator: `theseus system upgrade complete`"
+		return text + "the final check and the completion wait for an operator: " + quoted(up, "complete")
 	case up.Options.Hold:
-		return text + "completion is on hold: `theseus system upgrade complete`"
+		return text + "completion is on hold: " + quoted(up, "complete")
 	case rollout.Soaking(up):
 		return text + "the upgrade soaks until " + SoaksUntil(up) + ", and then completes automatically"
 	}
@@ -332,7 +332,7 @@ func pausedText(up *model.Upgrade, j *model.Job) string {
 	if by := j.Migration.Paused; by != "" {
 		return fmt.Sprintf("%s pauses at its next checkpoint, as %s requested: `theseus jobs resume %s`", j.Action, by, j.ID)
 	}
-	return fmt.Sprintf("%s pauses at its next checkpoint, because the upgrade is paused by %s: `theseus system upgrade resume`", j.Action, up.Paused.By)
+	return fmt.Sprintf("%s pauses at its next checkpoint, because the upgrade is paused by %s: %s", j.Action, up.Paused.By, quoted(up, "resume"))
 }
 
 func runningText(m model.MigrationProgress, j *model.Job) string {
@@ -364,7 +364,7 @@ func waitingText(up *model.Upgrade, m model.MigrationProgress, start string) str
 	case up.Phase == model.PhaseFailed:
 		return fmt.Sprintf("the upgrade to %s has failed: the migration continues when the upgrade is started again: `%s`", up.Archive.Version, start)
 	case up.Paused != nil: // the job does not exist yet
-		return fmt.Sprintf("the upgrade is paused by %s: `theseus system upgrade resume`", up.Paused.By)
+		return fmt.Sprintf("the upgrade is paused by %s: %s", up.Paused.By, quoted(up, "resume"))
 	case precedesCompletion(m.Phase):
 		return fmt.Sprintf("%s runs automatically %s", m.Name, Ripeness(m.Phase))
 	}

@@ -23,7 +23,7 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 	if rollout.Unsettled(up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {
 		return RefuseInBetween(p, up, "the next is staged")
 	}
-	why, how := "waits for an operator to complete it", "theseus system upgrade complete"
+	why, how := "waits for an operator to complete it", kind.Command(up, "complete")
 	late := Behind(p, up)
 	switch {
 	case late != "":
@@ -39,7 +39,7 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 
 // RefuseRollingBack returns the error for an operation that is impossible during a rollback.
 func RefuseRollingBack(up *model.Upgrade) error {
-	return model.Problemf(model.Conflict, "%s is being rolled back, asked by %s: %s", runName(up), up.Rollback, StatusHint)
+	return model.Problemf(model.Conflict, "%s is being rolled back, asked by %s: %s", runName(up), up.Rollback, Hint(up))
 }
 
 // RefuseInBetween returns the error for an operation that is impossible while an upgrade's data is between
@@ -49,7 +49,8 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
 		why = "waits for " + DataText(p, up, names)
 	}
-	return model.Problemf(model.Conflict, "%s %s; complete it before %s: `theseus system upgrade progress` shows its progress", runName(up), why, what)
+	return model.Problemf(model.Conflict, "%s %s; complete it before %s: %s shows its progress",
+		runName(up), why, what, quoted(up, "progress"))
 }
 
 // RefuseRollback returns an error if a rollback is impossible, or would leave members on a later version.

@@ -142,7 +142,10 @@ func RefuseUnknownRun(name string) error {
 }
 
 // Hint ends an error about an operation that a run's state does not allow.
-func Hint(up *model.Upgrade) string { return "see `" + kind.Command(up, "status") + "`" }
+func Hint(up *model.Upgrade) string { return "see " + quoted(up, "status") }
+
+// quoted returns kind.Command in backquotes.
+func quoted(up *model.Upgrade, verb string) string { return "`" + kind.Command(up, verb) + "`" }
 
 // Noun returns "upgrade", or "run" for a run that installs no package.
 func Noun(up *model.Upgrade) string {

@@ -98,16 +98,14 @@ func waveText(p ledger.Picture, up *model.Upgrade) string {
 	return fmt.Sprintf("wave %d of %s (%s)", up.Turn.Wave, cmp.Or(up.Pass, "the observers"), rollout.Names(ids, p.Members))
 }
 
-var (
-	chooseApprove     = offer("theseus system upgrade complete", "take the step now; after it the upgrade cannot be rolled back")
-	chooseStopAtPoint = offer(unstageCommand, "stop without taking the step; every host stays on the version that it runs")
-)
-
 // pointWait describes an upgrade's wait before its point of no return.
 func pointWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 	up := service.ShownPass(run)
 	w := &view.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
-		Since: waitBegan(up), Options: []choice{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
+		Since: waitBegan(up), Options: []choice{
+			offerOn(up, "complete", "take the step now; after it the upgrade cannot be rolled back"),
+			kind.ChoicesOf(up).Rollback,
+			offerOn(up, "unstage", "stop without taking the step; every host stays on the version that it runs")}}
 	if rollout.SoaksAtPoint(up) {
 		w.Subject = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s",
 			timetext.Span(up.Options.Soak), rollout.PointText(up, up.Pass))

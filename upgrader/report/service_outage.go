@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -12,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service/outage"
 	"github.com/theseusd/theseus/model/spec"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report/view"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -84,14 +86,25 @@ func outageProgress(up *model.Upgrade, all []model.MigrationProgress) (what, sta
 	if !up.Outage.Converted() || !up.Outage.Halted {
 		return "", ""
 	}
-	what = fmt.Sprintf("%s, so the data may no longer fit the old version: %s", outage.Doubt(up.Outage), seeWaysOut)
+	what = fmt.Sprintf("%s, so the data may no longer fit the old version: %s", outage.Doubt(up.Outage), seeWaysOut(target.Long(up.Archive)))
 	if up.Phase == model.PhaseStaged {
 		return what, dataWaiting
 	}
 	return what, dataFailed
 }
 
-const seeWaysOut = "`theseus system upgrade why` shows the ways out"
+// seeWaysOut is the remedy for the outage of the package with a name, which may be "".
+func seeWaysOut(name string) string {
+	return "`" + kind.PackageCommand(name, "why") + "` shows the ways out"
+}
+
+// rollbackCommand returns the command of a rollback that ignores some risks.
+func rollbackCommand(up *model.Upgrade, ignore []string) string {
+	if len(ignore) == 0 {
+		return kind.Command(up, "rollback")
+	}
+	return kind.Command(up, "rollback") + " --ignore " + strings.Join(ignore, ",")
+}
 
 // unstageWarning says what `unstage` does to an outage, or returns "" if the upgrade has none to leave behind.
 func unstageWarning(up *model.Upgrade) string {
@@ -116,10 +129,10 @@ func undoRisks(p ledger.Picture, up *model.Upgrade) []string { return outage.Ris
 // chooseUndo returns the choice of a rollback, with its cost.
 func chooseUndo(p ledger.Picture, up *model.Upgrade) choice {
 	if risks := undoRisks(p, up); len(risks) > 0 {
-		return offer(outage.RollbackCommand(risks), outage.UndoWarning(up, risks))
+		return offer(rollbackCommand(up, risks), outage.UndoWarning(up, risks))
 	}
 	if up.Outage.Converted() {
-		return offer("theseus system upgrade rollback", "the data is copied, the undo commands run, and the old version starts")
+		return offerOn(up, "rollback", "the data is copied, the undo commands run, and the old version starts")
 	}
 	return kind.ChoicesOf(up).Rollback
 }
@@ -131,7 +144,7 @@ func outageChoices(p ledger.Picture, up *model.Upgrade) []choice {
 		all = append(all, chooseLog(p.JobOf(up).ID))
 	}
 	all = append(all, offer(StartCommand(p.Cluster, up.Archive), "tries this package, and keeps the backup"),
-		offer(unstageCommand, "then upgrade with a corrected package that fits the new data; every instance stays as it is"))
+		offerOn(up, "unstage", "then upgrade with a corrected package that fits the new data; every instance stays as it is"))
 	if !RollbackPossible(p, up) {
 		return all
 	}
@@ -152,7 +165,7 @@ func chooseWithoutCopy(p ledger.Picture, up *model.Upgrade) []choice {
 	if up.Outage.Stage != model.OutageCopying || slices.Contains(risks, model.IgnoreBackup) {
 		return nil
 	}
-	return []choice{offer(outage.RollbackCommand(append(risks, model.IgnoreBackup)), "the undo runs even if the copy fails again")}
+	return []choice{offer(rollbackCommand(up, append(risks, model.IgnoreBackup)), "the undo runs even if the copy fails again")}
 }
 
 func chooseRestored(p ledger.Picture, up *model.Upgrade) choice {
@@ -162,7 +175,7 @@ func chooseRestored(p ledger.Picture, up *model.Upgrade) choice {
 	} else if backups := outage.Backups(up.Outage, p.Members); backups != "" {
 		from = backups
 	}
-	return offer("theseus system upgrade rollback --ignore "+model.IgnoreData, "only after you have restored the data from "+from)
+	return offer(rollbackCommand(up, []string{model.IgnoreData}), "only after you have restored the data from "+from)
 }
 
 // RefuseUndo returns an error if a rollback would start the old version on converted data.
@@ -184,7 +197,7 @@ func RefuseRisks(up *model.Upgrade, risks []string, started string) error {
 	if started != "" {
 		lines = append(lines, started)
 	}
-	lines = append(lines, "to go back all the same, run `"+outage.RollbackCommand(risks)+"`")
+	lines = append(lines, "to go back all the same, run `"+rollbackCommand(up, risks)+"`")
 	return &model.Problem{Kind: model.Conflict, Messages: lines}
 }
 
@@ -203,7 +216,7 @@ func holdIssues(p ledger.Picture) (all []model.Finding) {
 				f.What = in.Service + " must be stopped, because " + why
 			case in.Hold.Origin != "":
 				f.What = in.Service + " is kept from starting by an outage that is not on record, so its data is unknown"
-				f.Remedy = "stage a package of it; then " + seeWaysOut
+				f.Remedy = "stage a package of it; then " + seeWaysOut("")
 			default:
 				f.What = in.Service + " is kept from starting, because " + cmp.Or(why, "its version may not fit the data")
 			}
@@ -220,7 +233,7 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 	}
 	for _, o := range p.ServiceData.Outages {
 		if outage.Unfinished(&o, p.Members) {
-			add(&o, "with the same or a corrected package staged, "+seeWaysOut)
+			add(&o, "with the same or a corrected package staged, "+seeWaysOut(o.Package))
 		}
 	}
 	for _, up := range p.Runs {
@@ -229,7 +242,7 @@ func outageIssues(p ledger.Picture) (all []model.Finding) {
 				What: "the outage of " + up.Outage.Package + " cannot end", Remedy: Obstructed(up)})
 		}
 		if up.Status() != "working" && up.Phase != model.PhaseFinished && outage.Unfinished(up.Outage, p.Members) {
-			add(up.Outage, seeWaysOut)
+			add(up.Outage, seeWaysOut(target.Long(up.Archive)))
 		}
 	}
 	return append(all, holdIssues(p)...)

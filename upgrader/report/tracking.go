@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report/view"
@@ -37,6 +38,7 @@ func recordedView(p ledger.Picture, up *model.Upgrade) view.Run {
 		ID:         up.ID,
 		Kind:       kind.Of(up).ID,
 		Service:    staging.Product,
+		Name:       target.Long(up.Archive),
 		Archive:    "sha256:" + up.Archive.Digest,
 		From:       up.From,
 		To:         up.Archive.Version,

@@ -72,9 +72,9 @@ func waitOf(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
 	switch up.Phase {
 	case model.PhaseStaged:
 		w = &view.WaitingFor{For: view.Operator, Since: up.Since,
-			Options: []choice{offer("theseus system upgrade start", ""), chooseUnstage}}
+			Options: []choice{offerOn(up, "start", ""), offerOn(up, "unstage", "")}}
 		if p.Cluster.FailedBefore(up.Archive) != "" {
-			w.Options[0] = chooseForce
+			w.Options[0] = chooseForce(up)
 		}
 		if rollout.OnlyMigrates(up) {
 			w = missedMigrationsWait(p, up)
@@ -99,7 +99,7 @@ func waitOf(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
 	}
 	if up.Schedule != nil {
 		w.Await("", rollout.ScheduleText(up.Schedule, time.Now()))
-		w.Options = []choice{spec.Wait, offer("theseus system upgrade cancel", "the package stays staged"), chooseUnstage}
+		w.Options = []choice{spec.Wait, offerOn(up, "cancel", "the package stays staged"), offerOn(up, "unstage", "")}
 		addScheduleHolds(p, up, w)
 	}
 	addStartHolds(p, up, w)
@@ -135,7 +135,7 @@ func waitOf(p ledger.Picture, up *model.Upgrade) *view.WaitingFor {
 func runWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
 	w := &view.WaitingFor{Since: waitBegan(up),
-		Options: []choice{spec.Wait, offer(kind.Command(up, "pause"), choosePause.Effect), choose.Rollback, choose.Stop}}
+		Options: []choice{spec.Wait, choosePause(up), choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
 		w.Subject = checkingWait(p, run)
@@ -145,12 +145,12 @@ func runWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 		w.Subject = verifyingWait(p, run)
 	case model.PhaseReverting:
 		w.Subject = rollingWait(p, run)
-		w.Options = append([]choice{spec.Wait, choosePause}, stopRollbackChoices(up)...)
+		w.Options = append([]choice{spec.Wait, choosePause(up)}, stopRollbackChoices(up)...)
 	default:
 		w.Subject = rollingWait(p, run)
 	}
 	row := rollout.TurnOf(up)
-	resume := offer(kind.Command(up, "resume"), "")
+	resume := offerOn(up, "resume", "")
 	rest := []choice{choose.Rollback, choose.Stop}
 	if up.Phase == model.PhaseReverting {
 		rest = stopRollbackChoices(up)
@@ -261,19 +261,20 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // failedWait describes the wait of a failed upgrade.
 func failedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
-	w := &view.WaitingFor{For: view.Operator, Since: up.Since, Options: []choice{chooseStart}}
+	goOn := "continue where it stopped, once " + quoted(up, "check") + " finds no problems"
+	w := &view.WaitingFor{For: view.Operator, Since: up.Since, Options: []choice{offerOn(up, "start", goOn)}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
 		w.For = view.Nobody
 	}
 	first, start := kind.Of(up).Advice(up, p.Members)
 	if !kind.Of(up).HasPackage {
-		w.Options = []choice{offer(kind.Command(up, "start"), start)}
+		w.Options = []choice{offerOn(up, "start", start)}
 	}
 	if isRolledBack(up) {
-		w.Options = []choice{chooseAgain}
+		w.Options = []choice{offerOn(up, "start", "upgrade to the new version again")}
 	}
 	if p.Cluster.FailedBefore(up.Archive) != "" {
-		w.Options = []choice{chooseForce}
+		w.Options = []choice{chooseForce(up)}
 	}
 	if resync := resyncChoice(p, run); resync != "" {
 		w.Options = []choice{spec.Advise(resync)}
@@ -317,7 +318,7 @@ func finishedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 			Since: up.Since, Confirming: true, Options: []choice{spec.Wait}}
 	case up.Paused != nil && len(data) > 0:
 		return &view.WaitingFor{For: view.Operator, Subject: "paused by " + up.Paused.By + "; then for " + DataText(p, run, data),
-			Since: up.Paused.Since, Options: []choice{chooseResume, choose.Rollback}}
+			Since: up.Paused.Since, Options: []choice{offerOn(up, "resume", ""), choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
 		w := &view.WaitingFor{Since: up.Since, Options: []choice{spec.Wait, choose.Rollback}}
 		migrationWait(p, run, w)
@@ -327,7 +328,7 @@ func finishedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 			Since: up.Since, Options: []choice{choose.Complete, choose.Rollback}}
 	case up.Paused != nil:
 		return &view.WaitingFor{For: view.Operator, Subject: "completion is paused by " + up.Paused.By,
-			Since: up.Paused.Since, Options: []choice{offer(kind.Command(up, "resume"), ""), choose.Complete, choose.Rollback}}
+			Since: up.Paused.Since, Options: []choice{offerOn(up, "resume", ""), choose.Complete, choose.Rollback}}
 	case late == "" && up.Options.Hold:
 		return &view.WaitingFor{For: view.Operator, Subject: "completion is on hold", Since: up.Since,
 			Options: []choice{choose.Complete, choose.Rollback}}
@@ -335,7 +336,7 @@ func finishedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
 		return soakWait(p, run)
 	}
-	without := offer("theseus system upgrade complete --without NAME", "it cannot be rolled back any more")
+	without := offer(kind.Command(up, "complete")+" --without NAME", "it cannot be rolled back any more")
 	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
 		return &view.WaitingFor{Subject: "every instance to be healthy, before completion: " + why, Since: up.Since,
 			Confirming: true, Options: []choice{spec.Wait, without, choose.Rollback}}

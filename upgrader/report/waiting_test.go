@@ -14,6 +14,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
+// The choices in an upgrade of Theseus.
+var (
+	ownStart   = offer("theseus system upgrade start", "continue where it stopped, once `theseus system upgrade check` finds no problems")
+	ownAgain   = offer("theseus system upgrade start", "upgrade to the new version again")
+	ownForce   = offer("theseus system upgrade start --force", "retry this build, which failed before")
+	ownPause   = offer("theseus system upgrade pause", "pause after the current step")
+	ownResume  = offer("theseus system upgrade resume", "")
+	ownBack    = kind.Self.Choices.Rollback
+	ownUnstage = offer("theseus system upgrade unstage", "")
+)
+
 // Covers the description and the choices of each wait.
 func TestWaiting_DescriptionAndChoices(t *testing.T) {
 	paused := func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: "2026-11-21T10:05:00Z"} }
@@ -35,34 +46,34 @@ func TestWaiting_DescriptionAndChoices(t *testing.T) {
 		what    string
 		choices []choice
 	}{
-		{"staged", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), false, "the operator", []choice{offer("theseus system upgrade start", ""), chooseUnstage}},
-		{"staged, a build that failed before", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), true, "the operator", []choice{chooseForce, chooseUnstage}},
-		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []choice{spec.Wait, choosePause, chooseBack, kind.Self.Choices.Stop}},
+		{"staged", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), false, "the operator", []choice{offer("theseus system upgrade start", ""), ownUnstage}},
+		{"staged, a build that failed before", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), true, "the operator", []choice{ownForce, ownUnstage}},
+		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []choice{spec.Wait, ownPause, ownBack, kind.Self.Choices.Stop}},
 		{"every trial run passed", sample.Checked(sample.Rollout()), false, "the backup that is made before the first member is upgraded", nil},
 		{"a member does not answer", sample.Asking(sample.Rollout(), func(u *model.Upgrade) {
 			u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 does not answer: start it"}
 		}), false, "the next member to get the turn; blocked by: n3 does not answer: start it", nil},
-		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []choice{spec.Wait, choosePause, chooseBack, kind.Self.Choices.Stop}},
+		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []choice{spec.Wait, ownPause, ownBack, kind.Self.Choices.Stop}},
 		{"the first member is done, in a window", sample.Asking(sample.Went(sample.Rollout(), "n2"), func(u *model.Upgrade) { u.Options.Window = "00:00-00:00 UTC" }), false, "n2 to prove that 1.1.0 works", nil},
 		{"the canary passed", sample.Proved(sample.Went(sample.Rollout(), "n2")), false, "every other member to be up before the next one restarts", nil},
-		{"a member restarts", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []choice{spec.Wait, choosePause, chooseBack, kind.Self.Choices.Stop}},
-		{"a member restarts in a rollback", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []choice{spec.Wait, choosePause, kind.Self.Choices.Stop}},
-		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []choice{chooseResume, chooseBack, kind.Self.Choices.Stop}},
-		{"paused during a turn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []choice{spec.Wait, chooseResume, chooseBack, kind.Self.Choices.Stop}},
-		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []choice{chooseResume, kind.Self.Choices.Stop}},
-		{"a rollback is paused during a turn", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []choice{spec.Wait, chooseResume, kind.Self.Choices.Stop}},
-		{"a rollback with undone migrations", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []choice{spec.Wait, choosePause}},
-		{"a paused rollback with undone migrations", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []choice{chooseResume}},
+		{"a member restarts", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []choice{spec.Wait, ownPause, ownBack, kind.Self.Choices.Stop}},
+		{"a member restarts in a rollback", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []choice{spec.Wait, ownPause, kind.Self.Choices.Stop}},
+		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []choice{ownResume, ownBack, kind.Self.Choices.Stop}},
+		{"paused during a turn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []choice{spec.Wait, ownResume, ownBack, kind.Self.Choices.Stop}},
+		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []choice{ownResume, kind.Self.Choices.Stop}},
+		{"a rollback is paused during a turn", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []choice{spec.Wait, ownResume, kind.Self.Choices.Stop}},
+		{"a rollback with undone migrations", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []choice{spec.Wait, ownPause}},
+		{"a paused rollback with undone migrations", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []choice{ownResume}},
 		{"stop asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Stop = true }), false, "then the upgrade is deleted (stop was requested)", []choice{spec.Wait}},
 		{"roll-back asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Rollback = "admin" }), false, "then every member is reverted (asked by admin)", []choice{spec.Wait, kind.Self.Choices.Stop}},
-		{"blocked", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []choice{spec.Wait, choosePause, chooseBack, kind.Self.Choices.Stop}},
+		{"blocked", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []choice{spec.Wait, ownPause, ownBack, kind.Self.Choices.Stop}},
 		{"an earlier wait's obstacle", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: "another wait", Why: "n3 is down"} }), false, "every other member to be up before the next one restarts, or leadership to move to one that is done", nil},
-		{"failed", failed(), false, "the operator", []choice{chooseStart, chooseBack, discard}},
-		{"failed by its build", failed(), true, "the operator", []choice{chooseForce, chooseBack, discard}},
-		{"rolled back", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackDone }), false, "the operator", []choice{chooseAgain, discard}},
-		{"rollback failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []choice{chooseAgain, chooseBack, discard}},
-		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []choice{kind.Self.Choices.Complete, chooseBack}},
-		{"soaking", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []choice{spec.Wait, kind.Self.Choices.Complete, chooseBack}},
+		{"failed", failed(), false, "the operator", []choice{ownStart, ownBack, discard}},
+		{"failed by its build", failed(), true, "the operator", []choice{ownForce, ownBack, discard}},
+		{"rolled back", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackDone }), false, "the operator", []choice{ownAgain, discard}},
+		{"rollback failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []choice{ownAgain, ownBack, discard}},
+		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []choice{kind.Self.Choices.Complete, ownBack}},
+		{"soaking", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []choice{spec.Wait, kind.Self.Choices.Complete, ownBack}},
 		{"soaking, a member lags", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Members[2].Step = time.Hour, model.StepExcluded }), false, "completion: n3 on 1.1.0; and the end of the soak, at 2026-11-21T11:00:00Z", nil},
 		{"the soak is over", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Soaked = time.Hour, time.Hour }), false, "the leader to complete it", []choice{spec.Wait}},
 		{"completed", sample.Asking(all(), func(u *model.Upgrade) { u.Completed = true }), false, "", nil},
@@ -99,7 +110,7 @@ func TestWaiting_NoLeader(t *testing.T) {
 	for _, u := range []*model.Upgrade{sample.Rollout(), sample.Turn(sample.Rollout(), "n2", model.StepLeaving), sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase = model.PhaseStaged })} {
 		p := ledger.Picture{Runs: []*model.Upgrade{u}, Members: sample.Members(), NoLeader: why}
 		w := Waiting(p, p.Default())
-		if w.Why != why || w.Until != "" || slices.Contains(w.Options, choosePause) || slices.Contains(w.Options, chooseBack) {
+		if w.Why != why || w.Until != "" || slices.Contains(w.Options, ownPause) || slices.Contains(w.Options, ownBack) {
 			t.Errorf("phase %s: %+v", u.Phase, w)
 		}
 		if _, state := working(p, p.Default(), ""); u.Phase == model.PhaseRolling && state != why {

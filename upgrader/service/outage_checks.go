@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/service/outage"
 	"github.com/theseusd/theseus/upgrader/agent"
@@ -132,7 +133,7 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 	}
 	if len(due) == 0 && outage.MayBeRevert(up) {
 		found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
-			What: outage.RevertDoubt(up.Outage), Remedy: toOldCode})
+			What: outage.RevertDoubt(up.Outage), Remedy: toOldCode(up)})
 	}
 	if ids := outage.Outsiders(up, p.Members, due); len(ids) > 0 {
 		return nil, append(found, outageFinding(model.Hard, rollout.OutsidersText(up, ids, p.Members),
@@ -235,7 +236,9 @@ func foreignHolds(p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
 	return found
 }
 
-const toOldCode = "to return to the old code, roll back instead: see `theseus system upgrade why`"
+func toOldCode(up *model.Upgrade) string {
+	return "to return to the old code, roll back instead: see `" + kind.Command(up, "why") + "`"
+}
 
 // continuationFindings describes the migrations of earlier runs that have begun.
 func continuationFindings(up *model.Upgrade) (found []model.Finding) {
@@ -244,7 +247,7 @@ func continuationFindings(up *model.Upgrade) (found []model.Finding) {
 	}
 	if !outage.MayBeRevert(up) { // which has a finding of its own, unless the checks find work
 		found = append(found, model.Finding{Name: model.FindingMigrations, Severity: model.Advice,
-			What: outage.Continuation(up.Outage), Remedy: toOldCode})
+			What: outage.Continuation(up.Outage), Remedy: toOldCode(up)})
 	}
 	for _, c := range up.Outage.Begun {
 		if up.Archive.Migration(c.Name) == nil {

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,7 +80,7 @@ func (o *operator) take(command string) bool {
 	offered := func(choice string) bool {
 		line, _, _ := strings.Cut(choice, ": ")
 		line, _, _ = strings.Cut(line, ", then")
-		return strings.TrimSuffix(line, " --force") == "theseus system upgrade "+command
+		return strings.TrimSuffix(line, " --force") == o.printed(command)
 	}
 	if !slices.ContainsFunc(report.Waiting(o.Picture, o.Picture.Default()).Choices, offered) {
 		return false
@@ -105,6 +106,13 @@ func (o *operator) take(command string) bool {
 	return true
 }
 
+// printed returns a subcommand with its flags as Theseus must print it: with the name and the version of the package.
+func (o *operator) printed(command string) string {
+	verb, flags, _ := strings.Cut(command, " ")
+	a := o.Default().Archive
+	return strings.TrimSpace("theseus system upgrade " + verb + " " + a.Service + "@" + a.Version + " " + flags)
+}
+
 // askRollback asks for a rollback that accepts no risk.
 func (o *operator) askRollback(p *process) error { return o.rollBackIgnoring(p, nil) }
 
@@ -127,13 +135,15 @@ func (o *operator) followRollback(p *process, command string) error {
 		risks = strings.Split(list, ",")
 	}
 	err := o.rollBackIgnoring(p, risks)
-	if err != nil && len(risks) == 0 && strings.Contains(err.Error(), "`theseus system upgrade "+withConsent+"`") {
+	if err != nil && len(risks) == 0 && consentCommand.MatchString(err.Error()) {
 		return o.rollBackIgnoring(p, []string{model.IgnoreWrites})
 	}
 	return err
 }
 
 const withConsent = "rollback --ignore writes"
+
+var consentCommand = regexp.MustCompile("`theseus system upgrade rollback web@[0-9.]+ --ignore writes`")
 
 // takeUndo follows the offered rollback that runs the undo.
 func (o *operator) takeUndo() {

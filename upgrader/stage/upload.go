@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -206,8 +207,9 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 		return true, r.await(ctx, s.ID)
 	case s != nil:
 		return false, model.Problemf(model.Conflict,
-			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`; if that member has stopped or restarted, its staging is dropped after a minute",
-			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started)
+			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `%s`; if that member has stopped or restarted, its staging is dropped after a minute",
+			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started,
+			kind.PackageCommand(target.Long(s.Archive), "unstage"))
 	case up == nil:
 		return false, r.Admission.Completed(ctx)
 	case up.Archive.Digest == digest && !service.MissesHosts(up, p.Members):
@@ -220,19 +222,20 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 
 // unfinishedError refuses a new package while another upgrade is unfinished.
 func unfinishedError(up *model.Upgrade) error {
-	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
+	name := target.Long(up.Archive)
+	unstage := "unstage it first with `" + kind.PackageCommand(name, "unstage") + "` (DELETE /api/v3/system/upgrade/stage)"
 	switch up.Status() {
 	case "working":
-		advice := "wait for its end, `theseus system upgrade status --follow` shows it"
+		advice := "wait for its end, `" + kind.PackageCommand(name, "status") + " --follow` shows it"
 		if !kind.Of(up).TakesHost {
 			advice += "; if you unstage it now, members may stay on two versions"
 		}
 		return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), advice)
 	case "failed":
 		if up.Back == model.BackDone {
-			return model.Problemf(model.Conflict, "%s was rolled back: "+unstage, kind.Of(up).Name(up.Archive))
+			return model.Problemf(model.Conflict, "%s was rolled back: %s", kind.Of(up).Name(up.Archive), unstage)
 		}
-		return model.Problemf(model.Conflict, "%s has failed: "+unstage, kind.Of(up).Name(up.Archive))
+		return model.Problemf(model.Conflict, "%s has failed: %s", kind.Of(up).Name(up.Archive), unstage)
 	}
-	return model.Problemf(model.Conflict, "%s is staged already: "+unstage, up.Archive.Title())
+	return model.Problemf(model.Conflict, "%s is staged already: %s", up.Archive.Title(), unstage)
 }

@@ -43,8 +43,9 @@ type App struct {
 
 	lookUp func(string) (string, bool) // tells an empty variable from an unset one; may be nil
 
-	flags flags
-	typed string // user:password entered at the prompt
+	flags   flags
+	upgrade string // the argument of a command; see TakeUpgrade
+	typed   string // user:password entered at the prompt
 	// lacksLogin is set if the command has tried this host's member with no setting at all.
 	lacksLogin bool
 	asHost     bool // the last client has the token of root on this host

@@ -32,7 +32,12 @@ func Group(name, short string, members ...*cobra.Command) *cobra.Command {
 
 // Leaf returns a command that takes between least and most arguments.
 func Leaf(use, short string, least, most int, run func(c *cobra.Command, args []string) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, RunE: run, DisableFlagsInUseLine: true, Args: func(c *cobra.Command, args []string) error {
+	return &cobra.Command{Use: use, Short: short, RunE: run, DisableFlagsInUseLine: true, Args: between(least, most)}
+}
+
+// between checks the number of a command's arguments.
+func between(least, most int) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
 		if len(args) > most {
 			return Usage(c, fmt.Errorf("unexpected argument %.70q%s; usage: %s", args[most], CommaHint(c, args), c.UseLine()))
 		}
@@ -40,7 +45,7 @@ func Leaf(use, short string, least, most int, run func(c *cobra.Command, args []
 			return Usage(c, fmt.Errorf("usage: %s", c.UseLine()))
 		}
 		return nil
-	}}
+	}
 }
 
 // usageError is an error in the command line.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/model/target"
 )
 
 // Reader returns a command without arguments that prints the resource at path.
@@ -36,7 +37,23 @@ func (a *App) With(c *cobra.Command, do func(*client.Client) error) error {
 		return err
 	}
 	defer api.Close()
-	return do(api)
+	return do(api.ForUpgrade(a.upgrade))
+}
+
+// TakeUpgrade lets a command without arguments take the name of an upgrade. The client of With is then bound to that upgrade.
+func (a *App) TakeUpgrade(c *cobra.Command) *cobra.Command {
+	c.Use += " [NAME[@VERSION]]"
+	c.Args = func(c *cobra.Command, args []string) error {
+		if err := between(0, 1)(c, args); err != nil || len(args) == 0 {
+			return err
+		}
+		if !target.Valid(args[0]) {
+			return Usage(c, fmt.Errorf("%.70q does not name an upgrade: give the name of its package, as in shop or shop@1.4.2", args[0]))
+		}
+		a.upgrade = args[0]
+		return nil
+	}
+	return c
 }
 
 // WithGuards is like With for a command that can take hosts or versions out from under a guard. The cluster's warnings

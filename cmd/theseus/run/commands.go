@@ -247,7 +247,7 @@ func runReceiptCommand(a *cli.App) *cobra.Command {
 // CommandFor returns the command line that applies a subcommand of `theseus system upgrade` to u.
 func CommandFor(u client.Upgrade, verb string) string {
 	if ViewOf(u).Traits().Upgrade {
-		return kind.CommandFor("", verb)
+		return kind.PackageCommand(u.Name, verb)
 	}
 	return kind.CommandFor(u.ID, verb)
 }
@@ -270,11 +270,12 @@ func ConfirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 		return api, "", err
 	}
 	// Also without a question: the upgrade may finish before the request arrives, and then needs one.
-	api = Confirming(api.ForUpgrade(u.Archive), *u, confirm.Unstage)
+	api = Confirming(api.Pinned(*u), *u, confirm.Unstage)
 	if refusesUnstage(*u) {
 		return api, "", nil // the refusal says why
 	}
-	question := fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From)
+	question := fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `%s` does; `%s` returns to %s. Make %[1]s permanent?",
+		u.To, CommandFor(*u, "complete"), CommandFor(*u, "rollback"), u.From)
 	if ahead != "" && u.Status == "failed" {
 		question = "The upgrade has failed. Once it is unstaged, " + ahead + ". Unstage it?"
 	} else if u.Status != "finished" || u.Completed {

@@ -229,14 +229,14 @@ func backgroundAdvice(u client.Upgrade) string {
 	switch u.Migration.State {
 	case "done":
 		if u.OfService() {
-			return "The data is migrated: theseus system upgrade complete completes the upgrade"
+			return "The data is migrated: " + CommandFor(u, "complete") + " completes the upgrade"
 		}
 		return "The data is migrated: theseus system upgrade complete checks that and completes the upgrade"
 	case dataFailed:
 		return "data: " + u.Migration.What
 	}
-	return fmt.Sprintf("The data migrates in the background, %d %% is done: theseus system upgrade progress --follow; "+
-		"then theseus system upgrade complete", u.Migration.Percent)
+	return fmt.Sprintf("The data migrates in the background, %d %% is done: %s --follow; then %s",
+		u.Migration.Percent, CommandFor(u, "progress"), CommandFor(u, "complete"))
 }
 
 // waitsForRetry reports whether an upgrade is blocked until an operator retries a migration.

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
@@ -64,7 +65,7 @@ func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) e
 		for _, m := range s.Members {
 			if missed(u, m) {
 				return model.Problemf(model.Conflict, "%s has adopted %s since this upgrade started, and was not upgraded: "+
-					"run `theseus system upgrade complete`, then repeat this command", m.Name, s.Name)
+					"run `%s`, then repeat this command", m.Name, s.Name, CommandFor(u, "complete"))
 			}
 			upgraded := func(n client.Node) bool {
 				return n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
@@ -233,7 +234,8 @@ func soakAtPoint(r view.Run) string {
 	if r.Point == nil || !r.Point.Next || w == nil || w.Until == "" || w.Timeout {
 		return ""
 	}
-	return "it soaks until " + table.Seconds(w.Until) + ", before its point of no return; `theseus system upgrade complete` goes on now"
+	return "it soaks until " + table.Seconds(w.Until) + ", before its point of no return; `" +
+		kind.PackageCommand(r.Name, "complete") + "` goes on now"
 }
 
 func blockedBy(u client.Upgrade) string {

@@ -24,7 +24,7 @@ Name it with --without: it is upgraded automatically as soon as it is up.
 
 An upgrade whose data was migrated in the background waits for this command. Each
 migration first checks whether any data is left to migrate, which may take a while.
-If some is left, it is migrated, and the upgrade is not completed.`
+If some is left, it is migrated, and the upgrade is not completed.` + nameHelp
 	wait := cli.MaxWait(c.Flags())
 	without := c.Flags().StringSlice("without", nil, "name or id of a member not to wait for (repeatable)")
 	c.RunE = func(c *cobra.Command, _ []string) error {

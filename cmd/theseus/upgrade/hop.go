@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
@@ -35,7 +36,7 @@ func (j *multiHop) runHops() (err error) {
 		title := fmt.Sprintf("hop %d of %d: %s %s -> %s", i+1, len(j.hops), h.Item.Name, h.From, h.Item.Version)
 		j.write(title)
 		if err := j.runHop(h, i == len(j.hops)-1); err != nil {
-			j.write("stopped in " + title + nextStep(err))
+			j.write("stopped in " + title + nextStep(err, j.last))
 			return cli.UnlessWaited(j.c.Context(), err, "the current hop continues; repeat the command for the remaining hops")
 		}
 	}
@@ -43,11 +44,12 @@ func (j *multiHop) runHops() (err error) {
 }
 
 // nextStep returns advice for a hop that ended with err, or "" if the error already includes advice.
-func nextStep(err error) string {
+func nextStep(err error, last client.Upgrade) string {
 	var failed *run.Failed
 	switch {
 	case errors.As(err, &failed) && !failed.Stuck():
-		return "; repair the cause and repeat the command, with --force if the build failed; to replace the package, run `theseus system upgrade unstage` first"
+		return "; repair the cause and repeat the command, with --force if the build failed; to replace the package, run `" +
+			kind.PackageCommand(last.Name, "unstage") + "` first"
 	case cli.IsUsage(err):
 		return "; correct the options, and repeat the command to continue with this hop"
 	case cli.Answered("", http.StatusConflict, http.StatusUnprocessableEntity)(err):
@@ -78,7 +80,8 @@ func (j *multiHop) runHop(h catalog.Hop, final bool) error {
 	case j.last.RolledBack():
 		return &run.RolledBackError{Last: j.last}
 	case !j.last.Over():
-		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `theseus system upgrade resume`, then repeat this command", h.Item.Version)
+		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `%s`, then repeat this command",
+			h.Item.Version, run.CommandFor(j.last, "resume"))
 	}
 	if err := j.verify(h.Item.Version); err != nil || j.last.Completed {
 		return err
@@ -205,7 +208,8 @@ func (j *multiHop) complete(api *client.Client) error {
 		case j.leavesSoaking(u):
 			heard = time.Now()
 		case j.o.Hold, j.o.Mode == model.ModeBackground && completionChecksData(j.c, api):
-			return model.Problemf(model.Conflict, "the upgrade to %s waits for you: run `theseus system upgrade complete`, then repeat this command", u.To)
+			return model.Problemf(model.Conflict, "the upgrade to %s waits for you: run `%s`, then repeat this command",
+				u.To, run.CommandFor(u, "complete"))
 		default:
 			var ignored struct{}
 			if err := api.Complete(ctx, nil, &ignored); err != nil && !completedMeanwhile(ctx, api, archive) {

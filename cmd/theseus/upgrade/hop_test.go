@@ -25,7 +25,7 @@ func TestNextStep_AdviceAfterFailedHop(t *testing.T) {
 		{run.Failure(&cli.App{}, client.Upgrade{RollBack: model.BackFailed, Raw: []byte("{}")}), ""},
 		{model.Problemf(model.Conflict, "paused"), ""},
 	} {
-		if got := nextStep(c.err); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := nextStep(c.err, client.Upgrade{}); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%#v: got %q, want %q", c.err, got, c.want)
 		}
 	}

@@ -44,9 +44,9 @@ func checkHosts(u client.Upgrade, o client.RunOptions) error {
 	var state string
 	switch {
 	case u.Status == "working":
-		state = "in progress: wait for its end with `theseus system upgrade status --follow`, complete it"
+		state = "in progress: wait for its end with `" + run.CommandFor(u, "status") + " --follow`, complete it"
 	case !u.Completed:
-		state = "finished and not completed: wait for its completion, or run `theseus system upgrade complete`, " +
+		state = "finished and not completed: wait for its completion, or run `" + run.CommandFor(u, "complete") + "`, " +
 			"which ends the chance of a rollback"
 	case u.OfService():
 		return nil // the members would have staged the package again if any host lacked it

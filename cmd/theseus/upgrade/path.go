@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/catalog"
@@ -125,15 +126,16 @@ func (p hopPath) plan(at catalog.Position, target catalog.Item, items []catalog.
 
 // pendingUpgradeError refuses a path because of another upgrade that is not completed.
 func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
-	what, remedy := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To), "delete it with `theseus system upgrade unstage`"
+	what := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To)
+	remedy := "delete it with `" + kind.PackageCommand(u.Name, "unstage") + "`"
 	if t := run.ViewOf(u).Traits(); !t.Upgrade {
 		what = "a " + t.Title
 	}
 	switch u.Status {
 	case "working":
-		remedy = "wait for it to end with `theseus system upgrade status --follow`"
+		remedy = "wait for it to end with `" + kind.PackageCommand(u.Name, "status") + " --follow`"
 	case "finished":
-		remedy = "end it with `theseus system upgrade complete`, or `rollback`"
+		remedy = "end it with `" + kind.PackageCommand(u.Name, "complete") + "`, or `rollback`"
 	}
 	return model.Problemf(model.Conflict, "%s already exists (%s), and is not the catalog's first hop to %s %s: %s", what, u.Status, target.Name, target.Version, remedy)
 }

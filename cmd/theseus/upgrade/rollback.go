@@ -30,7 +30,7 @@ If migrated data would stay as it is, the command warns first, and asks a termin
 After an offline migration of a service, all instances stop, the data is copied,
 and the migration's undo runs. If the service has been started since the backup,
 the undo may drop writes. A terminal is then asked first; elsewhere the rollback
-needs --ignore writes.`
+needs --ignore writes.` + nameHelp
 	ignoring := c.Flags().StringSlice("ignore", nil, "accept a `risk`: writes (the undo may drop them), "+
 		"backup (it runs even without a copy), or data (you have restored it, so no undo runs)")
 	cli.OwnVariable(c.Flags().Lookup("ignore"))
@@ -48,7 +48,7 @@ needs --ignore writes.`
 				if err != nil && !cli.Answered("", http.StatusNotFound)(err) { // after a 404, the rollback's own refusal explains more
 					return err
 				}
-				api = api.ForUpgrade(before.Archive)
+				api = api.Pinned(before)
 				accepted, err := confirmRollback(a, c, before, ignore)
 				if err != nil {
 					return err

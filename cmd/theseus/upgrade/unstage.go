@@ -31,6 +31,6 @@ func unstageCommand(a *cli.App) *cobra.Command {
 	})
 	c.Aliases = []string{"remove"} // Digital Rebar's name
 	c.Long = c.Short + ".\n\nIf the upgrade has finished, unstaging completes it first, so it can no longer be\nrolled back. On a terminal the command asks for confirmation in that case.\n" +
-		"It refuses if the completion would run a service's contract migration or finalize\ncommand: use complete for that."
+		"It refuses if the completion would run a service's contract migration or finalize\ncommand: use complete for that." + nameHelp
 	return c
 }

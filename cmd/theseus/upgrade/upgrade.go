@@ -23,11 +23,12 @@ import (
 
 // Command returns `theseus system upgrade`.
 func Command(a *cli.App) *cobra.Command {
+	named := a.TakeUpgrade
 	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
-		stageCommand(a), startCommand(a), statusCommand(a), run.ProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a),
-		checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
-		rollbackCommand(a), completeCommand(a),
-		cancelCommand(a), unstageCommand(a), run.HistoryCommand(a), run.ReceiptCommand(a))
+		stageCommand(a), named(startCommand(a)), named(statusCommand(a)), named(run.ProgressCommand(a)), named(whyCommand(a)),
+		named(packageCommand(a)), named(planCommand(a)), named(checkCommand(a)), verifyUpgradeCommand(a),
+		named(pauseCommand(a)), named(resumeCommand(a)), named(rollbackCommand(a)), named(completeCommand(a)),
+		named(cancelCommand(a)), named(unstageCommand(a)), run.HistoryCommand(a), run.ReceiptCommand(a))
 	c.Long = c.Short + `.
 
 If the package is already staged, the command starts or retries its upgrade, or follows
@@ -82,6 +83,13 @@ member, and starts only after you confirm.
 	}
 	return c
 }
+
+// nameHelp ends the help of the commands that may need a name.
+const nameHelp = `
+
+NAME is that of the package, such as shop or theseus. With VERSION, another version is
+refused. In a cluster with services you may leave NAME out only for an upgrade that your
+user has staged or started, and with several services only for one of Theseus.`
 
 // upgradeTo runs a whole upgrade to the package in file.
 func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o client.RunOptions) error {

@@ -97,14 +97,6 @@ func Copies(o *model.Outage) string {
 	return strings.Join(all, ", ")
 }
 
-// RollbackCommand returns the command of a rollback that ignores some risks.
-func RollbackCommand(ignore []string) string {
-	if len(ignore) == 0 {
-		return "theseus system upgrade rollback"
-	}
-	return "theseus system upgrade rollback --ignore " + strings.Join(ignore, ",")
-}
-
 // SavedAt returns the time of an outage's oldest backup, or the zero time.
 func SavedAt(o *model.Outage) (oldest time.Time) {
 	for _, in := range o.Instances {

@@ -129,7 +129,7 @@ func (s *Summary) failMigration(r Run, c Cause) {
 	_, to := r.Versions()
 	s.Headline = headline("The migration "+c.Name+" of "+r.product()+" "+to+" has failed.", "The migration "+c.Name+" has failed.")
 	s.Next = "The data may be migrated in part, and stays so until you act. Remove the cause, then run the migration again."
-	if i := indexOf(s.Choices, kind.CommandFor("", "rollback")); i >= 0 && r.DataAfterRollback != "" {
+	if i := indexOf(s.Choices, kind.PackageCommand(r.Name, "rollback")); i >= 0 && r.DataAfterRollback != "" {
 		s.Choices[i].Effect += "; " + r.DataAfterRollback
 	}
 	s.Evidence = []Evidence{{Cause: c.Detail}}

@@ -16,8 +16,9 @@ import (
 type Run struct {
 	ID        string        `json:"id"`
 	Kind      string        `json:"kind"`
-	Service   string        `json:"service"` // the package's name; "theseus" also in a run of hosts
-	Archive   string        `json:"archive"` // sha256:<hex>
+	Service   string        `json:"service"`       // the package's name; "theseus" also in a run of hosts
+	Name      string        `json:"name,omitzero"` // NAME@VERSION; only in an upgrade of services
+	Archive   string        `json:"archive"`       // sha256:<hex>
 	From      string        `json:"from-version"`
 	To        string        `json:"to-version"`
 	Status    string        `json:"status"` // staged, working, finished or failed

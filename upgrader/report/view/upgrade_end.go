@@ -23,7 +23,7 @@ func endedUpgrade(r Run) Summary {
 		s.Headline = failedUpgradeText(r)
 		s.Next = sentences(nextAfterFailedUpgrade(r, s.Choices), s.Next)
 		if len(r.At(model.StepDone, model.StepFailed)) == 0 && !r.haltedInOutage() { // every member runs its old version
-			s.Choices = toFront(s.Choices, kind.CommandFor("", "unstage"))
+			s.Choices = toFront(s.Choices, kind.PackageCommand(r.Name, "unstage"))
 		}
 		if r.RollBack == model.BackDone && r.DataAfterRollback != "" {
 			s.Notes = []Note{{Text: "migrations had begun: " + r.DataAfterRollback}}
