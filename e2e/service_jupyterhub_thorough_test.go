@@ -111,7 +111,7 @@ func TestJupyterHub_ForwardAndBack(t *testing.T) {
 	wantWords(t, l.call("GET", "users"), `"ada"`)
 	wantWords(t, l.schema(), "CREATE TABLE public.shares")
 
-	l.theseus(0, "system upgrade rollback")
+	l.theseus(0, "system upgrade rollback --ignore writes") // the new version has served
 	l.awaitHealthy("hub")
 	wantWords(t, l.call("GET", ""), `"4.1.6"`)
 	wantWords(t, l.call("GET", "users"), `"ada"`)
