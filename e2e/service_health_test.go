@@ -3,6 +3,7 @@ package e2e
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,13 +12,14 @@ import (
 )
 
 // healthByFiles is a service whose health a test controls with files: the file "blip" fails one probe, and
-// the file "sick" fails all probes.
+// the file "sick" fails all probes. The file "away" of the cluster fails those of all hosts.
 var healthByFiles = lab.ShellService{Name: "moody", Fields: `start: rm -f "$THESEUS_ROOT/sick"
 stop: exit 0
 probe-timeout: 5m
 healthy: |
   cd "$THESEUS_ROOT"; echo >> probes
   [ ! -e sick ] || { echo it is sick; exit 4; }
+  [ ! -e ../../away ] || { echo no database; exit 5; }
   ! rm blip 2>/dev/null
 `}
 
@@ -57,6 +59,13 @@ func TestService_HealthCheckedDuringSoak(t *testing.T) {
 	mark(t, other, "blip")
 	awaitProbes(t, other, 4)
 	soaking("one failed probe")
+
+	away := filepath.Join(filepath.Dir(m.Dir), "away")
+	check(t, os.WriteFile(away, nil, 0o644))
+	statusWhen(t, c, m, "the standstill", func(s lab.Status) bool { return s.Mentions("all instances of moody fail their probes") })
+	check(t, os.Remove(away))
+	statusWhen(t, c, m, "the recovery", func(s lab.Status) bool { return s.Mentions("every instance is healthy again") })
+	soaking("a failure of all instances")
 
 	// Simulate a reboot, in which the member is back before its instance.
 	check(t, other.Stop(ctx))

@@ -257,6 +257,8 @@ type Upgrade struct {
 	Soaked time.Duration `json:"soaked,omitempty" level:"4"`
 	// SoakedAt is when Soaked was recorded, RFC 3339. It is for display only.
 	SoakedAt string `json:"soaked-at,omitempty" level:"4"`
+	// Stood is for how long the soak's clock has stood, because all instances of a cluster failed their probes together.
+	Stood time.Duration `json:"stood,omitempty" level:"13"`
 	// Asked is who requested the current or last rollback, or the stop.
 	Asked string `json:"asked,omitempty" level:"4"`
 

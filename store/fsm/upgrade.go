@@ -60,6 +60,9 @@ type UpgradeSoak struct {
 	ID     string        `json:"id"`
 	Run    int           `json:"run"`
 	Passed time.Duration `json:"passed"`
+
+	// Stood, if set, is recorded in place of Passed; see model.Upgrade.Stood.
+	Stood time.Duration `json:"stood,omitempty" level:"13"`
 }
 
 // UpgradeComplete raises the cluster version. After that the upgrade cannot be rolled back.
@@ -132,6 +135,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
+		u.Stood = 0
 		u.Pass, u.Approved = "", ""
 		u.MoreTurns, u.Waves = nil, 0
 		u.Lost = nil
@@ -224,14 +228,22 @@ func noteProof(e entry, c UpgradeProof) error {
 	})
 }
 
-// soakUpgrade records the elapsed soak time. It never decreases that time.
+// soakUpgrade records the elapsed soak time, or the time for which its clock has stood. It never decreases either.
 func soakUpgrade(e entry, c UpgradeSoak) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		beforePoint := kind.Of(u).HasPasses && u.Phase == model.PhaseRolling
-		if u.Phase != model.PhaseFinished && !beforePoint || u.Completed || u.Runs != c.Run || u.Soaked >= c.Passed {
+		if u.Phase != model.PhaseFinished && !beforePoint || u.Completed || u.Runs != c.Run {
 			return ErrConflict
 		}
-		u.Soaked, u.SoakedAt = c.Passed, e.at
+		switch {
+		case c.Stood > u.Stood:
+			u.Stood = c.Stood
+		case c.Passed > u.Soaked:
+			u.Soaked = c.Passed
+		default:
+			return ErrConflict
+		}
+		u.SoakedAt = e.at
 		return nil
 	})
 }

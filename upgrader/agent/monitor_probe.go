@@ -30,6 +30,9 @@ type Reading struct {
 	Defect  string `json:"defect,omitempty"`
 	Process string `json:"process,omitempty"` // see host.Probe
 
+	// Faltered is set if an earlier try of this probe has failed.
+	Faltered bool `json:"faltered,omitempty"`
+
 	// The following fields give details about an unhealthy instance.
 	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
 	Crashed  bool `json:"crashed,omitempty"`  // it or a companion has died lately
@@ -71,6 +74,7 @@ func (mon *Monitor) Observe(ctx context.Context, name string) (Reading, error) {
 			return Reading{}, err
 		}
 		if r, final := mon.judge(began, s, got, mon.unserved(ctx, s, got), failures >= s.Threshold); final {
+			r.Faltered = failures > 1
 			return r, nil
 		}
 		if err := sleep.OrErr(ctx, mon.Poll); err != nil {

@@ -39,6 +39,7 @@ func Soaked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 		*c = Clock{}
 		return 0
 	}
-	key := fmt.Sprintf("soak of %s, run %d", up.ID, up.Runs)
+	// Whenever Stood grows, the clock goes back to the recorded time.
+	key := fmt.Sprintf("soak of %s, run %d, after %s", up.ID, up.Runs, up.Stood)
 	return c.Passed(model.Wait{For: key, Passed: up.Soaked}, key, now)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/service"
@@ -25,6 +26,8 @@ type suspect struct {
 	host, why string
 	pending   bool // it is starting or full, its member does not answer, or its clients fail for a reason that may lie elsewhere
 	crashed   bool
+	failing   bool // it runs, and fails its probes
+	together  bool // so do all instances of its cluster; see failTogether
 	fault     model.Fault
 }
 
@@ -44,6 +47,8 @@ func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[str
 			answer, answered := now.ByMember[row.ID]
 			d := suspect{row: row, host: members[row.ID].Name, why: answer.Reason, crashed: answer.Crashed, fault: answer.Fault}
 			d.pending = answer.Starting || answer.Full
+			d.failing = answered && failsProbes(answer)
+			d.together = d.failing && failTogether(agent.PeersOf(members, row.ID, b.Name), now)
 			switch {
 			case !answered:
 				d.why, d.pending = "its member does not answer", true
@@ -87,6 +92,7 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 	excused := func(row model.Progress) bool {
 		return len(restarting) > 0 && !restarting[row.Key()] && time.Since(began) < up.Archive.Build(row.Service).Timeout
 	}
+	still := newStandstill(a, up)
 	for {
 		p, err := a.Look()
 		if err != nil {
@@ -94,6 +100,9 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 		}
 		suspects := a.suspects(ctx, up, p.Members, 0)
 		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := still.update(ctx, p, suspects); err != nil {
 			return err
 		}
 		if len(suspects) == 0 {
@@ -107,8 +116,8 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 				restarting[d.row.Key()] = true
 			}
 		}
-		if d, found := culprit(suspects, excused); found {
-			t.Outcome = rollout.Sick(up, d.row, d.host, d.why, d.fault)
+		if d, found := culprit(lists.Without(suspects, still.excuses), excused); found {
+			t.Outcome = rollout.Sick(up, d.row, d.host, still.explain(d), d.fault)
 			return nil
 		}
 		if t.Waiting() == nil { // set the reason only once, because its text may differ in each probe
