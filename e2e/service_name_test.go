@@ -14,12 +14,11 @@ func TestService_CommandsActOnNamedUpgrade(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.TrustedKey, p.Prepare = 1, "", lab.WithServices })
 	ctx, m := testContext(t), c.Members[0]
+	named := func(name string) lab.ShellService { return lab.ShellService{Name: name, Fields: healthByFiles.Fields} }
 	files := map[string]string{}
 	for _, name := range []string{"shop", "git"} {
-		s := healthByFiles
-		s.Name = name
-		check(t, s.Adopt(ctx, c))
-		files[name] = must[string](t)(s.Build(ctx, c, "1.0.1"))
+		check(t, named(name).Adopt(ctx, c))
+		files[name] = must[string](t)(named(name).Build(ctx, c, "1.0.1"))
 	}
 	upgrade := upgradeCommands{t, ctx, c}
 	upgrade.succeeds("", files["shop"], "--probation", "0s", "--soak", "0s")
@@ -40,6 +39,15 @@ func TestService_CommandsActOnNamedUpgrade(t *testing.T) {
 
 	upgrade.succeeds("", "rollback", "git@1.0.1")
 	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
+
+	// Only the next package of the same name replaces that upgrade.
+	next := func(name, version string) string { return must[string](t)(named(name).Build(ctx, c, version)) }
+	upgrade.fails("unstage it first with `theseus system upgrade unstage git@1.0.1`", next("shop", "1.0.2"))
+	upgrade.fails("0.9.0", next("git", "0.9.0"))
+	upgrade.succeeds(`"rolled-back"`, "status", "-o", "json")
+	upgrade.succeeds("", next("git", "1.0.2"), "--probation", "0s", "--soak", "1h")
+	upgrade.succeeds(`"name": "git@1.0.2"`, "status", "git", "-o", "json")
+	upgrade.succeeds(`"rolled-back"`, "status", "git@1.0.1", "-o", "json")
 }
 
 // upgradeCommands runs `theseus system upgrade` through the first member of a cluster.

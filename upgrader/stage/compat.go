@@ -26,7 +26,7 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 	case k.HasPasses:
 		left := func(o model.Outage) bool { return o.Package == a.Service && outage.Unfinished(&o, p.Members) }
 		held := outage.WithHolds(&model.Upgrade{Archive: a}, p.Members, nil) != nil
-		return service.Refusals(a, p.Members, held || slices.ContainsFunc(p.ServiceData.Outages, left))
+		return service.Refusals(a, p.Members, held || slices.ContainsFunc(p.Outages(), left))
 	case !k.HasPackage: // it has no version
 		return nil
 	}

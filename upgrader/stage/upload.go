@@ -92,6 +92,9 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	if err := spool.Keep(); err != nil {
 		return info, 0, fmt.Errorf("stage: store the upload: %w", err)
 	}
+	if err := r.replaceFailed(ctx, a, by); err != nil {
+		return info, 0, err
+	}
 	return info, NewlyStaged, r.distribute(ctx, a, by, exclude)
 }
 
@@ -214,6 +217,8 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 		return false, r.Admission.Completed(ctx)
 	case up.Archive.Digest == digest && !service.MissesHosts(up, p.Members):
 		return true, nil
+	case replaceable(p, up):
+		return false, nil // replaceFailed decides, once the package's name is known
 	case up.Phase != model.PhaseFinished:
 		return false, unfinishedError(up)
 	}
