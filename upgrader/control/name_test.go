@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
 // deploys is a cluster of one host with some adopted services.
@@ -23,7 +24,7 @@ func newDeploys(t *testing.T, services ...string) deploys {
 	s.Deleted = func(context.Context) error { return nil }
 	d := deploys{s, t, cluster}
 	d.apply(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"})
-	m := model.Member{ID: "1", Name: "n1", Version: "1.0.0"}
+	m := model.Member{ID: "1", Name: "n1", Version: "1.0.0", Platform: "linux/amd64", Image: sample.OldImage}
 	for _, name := range services {
 		m.Services = append(m.Services, model.Instance{Service: name, Version: "1.0.0", Healthy: true})
 	}
@@ -45,6 +46,8 @@ func (d deploys) announce(name, version, by string) model.Staging {
 	if name != target.Own {
 		a.Service = name
 		a.Services = []model.ServiceBuild{{Name: name, Version: version}}
+	} else {
+		a.Images = map[string]string{"linux/amd64": sample.NewImage}
 	}
 	s := model.Staging{ID: "ID-" + name + version, Archive: a, Uploader: by}
 	d.apply(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s})
@@ -55,7 +58,8 @@ func (d deploys) announce(name, version, by string) model.Staging {
 func (d deploys) soak(name, version, stager, starter string) {
 	d.t.Helper()
 	s := d.announce(name, version, stager)
-	d.apply(fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: model.Upgrade{ID: s.ID, Archive: s.Archive, Phase: model.PhaseStaged, By: stager}})
+	up := model.Upgrade{ID: s.ID, Archive: s.Archive, Phase: model.PhaseStaged, By: stager}
+	d.apply(fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: up})
 	d.apply(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: s.ID, By: starter, Options: DefaultOptions()})
 	d.apply(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: s.ID, From: model.PhaseChecking, To: model.PhaseFinished})
 }
