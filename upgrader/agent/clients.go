@@ -50,7 +50,7 @@ func (t *Turn) expectClients(ctx context.Context) error {
 func (t *Turn) expectClientsOf(ctx context.Context, service string) error {
 	repairs := slices.Contains(t.Options.Ignore, model.IgnoreUnhealthy) || t.Upgrade.Turn.Back
 	return t.Await(ctx, t.clientWait(), "the client checks of "+service, func() (final bool, err error) {
-		blind, err := t.Monitor.ExpectClients(ctx, service, t.Upgrade.ID)
+		blind, err := t.Monitor.ExpectClients(ctx, service, t.Upgrade.ID, t.takesBack())
 		switch {
 		case err != nil || blind.Why == "":
 			return true, step.FinalIfRefused(err)
@@ -61,6 +61,17 @@ func (t *Turn) expectClientsOf(ctx context.Context, service string) error {
 		}
 		return true, t.warn(ctx, "only its probe judges "+service+", because no client check could run: "+blind.Why)
 	})
+}
+
+// takesBack returns the ID of the run whose change this turn reverts, or "".
+func (t *Turn) takesBack() string {
+	switch up := t.Upgrade; {
+	case up.Turn.Back:
+		return up.ID
+	case up.Archive.Hosts != nil:
+		return up.Archive.Hosts.UndoOf
+	}
+	return ""
 }
 
 func (o *Outage) clientWait() time.Duration {

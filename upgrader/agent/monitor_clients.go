@@ -63,15 +63,16 @@ type Blindness struct {
 }
 
 // ExpectClients records the checks that pass now, before a run changes the host. Those that an earlier turn has lost are expected too.
-func (mon *Monitor) ExpectClients(ctx context.Context, service, run string) (b Blindness, err error) {
+// takesBack is the ID of the run whose change the turn reverts, or "". What only that change has made possible is not expected.
+func (mon *Monitor) ExpectClients(ctx context.Context, service, run, takesBack string) (b Blindness, err error) {
 	err = mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) (err error) {
-		b, err = mon.expect(ctx, s, j, run)
+		b, err = mon.expect(ctx, s, j, run, takesBack)
 		return err
 	})
 	return b, err
 }
 
-func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clients, run string) (b Blindness, err error) {
+func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clients, run, takesBack string) (b Blindness, err error) {
 	mon.instance(s.Name).clients.round = round{}
 	passed, last, err := mon.passing(ctx, s, j)
 	if err != nil {
@@ -86,6 +87,10 @@ func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clien
 	}
 	next := journal.ClientsBefore{Run: run, Crashes: journal.Crashes{Last: lastCrash(passed)}}
 	next.Checks = passed.Union(j.Lost).Union(turnedAway)
+	reverted := func(b journal.ClientsBefore) bool { return takesBack != "" && b.Run == takesBack }
+	if i := slices.IndexFunc(j.Before, reverted); i >= 0 {
+		next.Checks = next.Checks.Where(j.Before[i].Checks.Has)
+	}
 	var kept []journal.ClientsBefore
 	for i, old := range j.Before {
 		switch {
@@ -149,7 +154,7 @@ func (mon *Monitor) LostClients(ctx context.Context, service string, q Compariso
 		i := slices.IndexFunc(j.Before, func(b journal.ClientsBefore) bool { return b.Run == q.Run })
 		switch {
 		case i < 0 && q.Repeated:
-			_, err := mon.expect(ctx, s, j, q.Run)
+			_, err := mon.expect(ctx, s, j, q.Run, "")
 			return err
 		case len(j.Before) == 0:
 			return nil

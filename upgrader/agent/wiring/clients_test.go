@@ -107,6 +107,25 @@ func TestClients_LostInUpgrade(t *testing.T) {
 	})
 }
 
+// As with etcd, whose version 3.3 has no JSON gateway at the path of 3.4.
+func TestClients_RollbackLosesWhatOnlyNewVersionCan(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.failLogin("n1", manifest.CheckFailed, func() bool { return w.host("n1").image == "old" })
+		w.rollBack(func() {})
+		expect(w, "rollback", w.upgrade().Back, model.BackDone)
+		w.expectImages("old old old")
+	})
+}
+
+func TestClients_LostInRollback(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		broken := false
+		w.failLogin("n1", manifest.CheckFailed, func() bool { return broken && w.host("n1").image == "old" })
+		w.rollBack(func() { broken = true })
+		w.expectRow("n1", model.StepFailed, "the login at n1 fails")
+	})
+}
+
 func TestClients_UnhealthyUntilRepaired(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n2 := w.host("n2")
