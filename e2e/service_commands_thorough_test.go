@@ -128,6 +128,6 @@ func TestMigration_RunsAsUnit(t *testing.T) {
 	// A script needs a file that the stop removes.
 	pid := on("systemctl show --property MainPID app")
 	file = l.buildPair("4.0.0", "/opt/app/login", "/opt/app/login")
-	wantWords(t, l.theseus(6, "system upgrade "+file+shipNow), "RuntimeDirectoryPreserve=yes")
+	wantWords(t, l.failsChecks("system upgrade "+file+shipNow), "RuntimeDirectoryPreserve=yes")
 	want("systemctl show --property MainPID app", pid)
 }

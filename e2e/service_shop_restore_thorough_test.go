@@ -64,7 +64,7 @@ func TestShop_Pooler(t *testing.T) {
 	l.onEach("echo PGPORT=6432 >>/etc/shop.env; systemctl restart shop")
 	l.awaitHealthy("shop")
 	file := l.build("2.0.0", "2.0.0", shopFailsHalfway)
-	wantWords(t, l.failsChecks(file), "through a pooler")
+	wantWords(t, l.failsChecks(shopUpgrade+file), "through a pooler")
 
 	l.onEach("mkdir -p /etc/theseus/services; echo PGPORT=5432 >/etc/theseus/services/shop.env")
 	l.theseus(7, shopUpgrade+file)

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -54,7 +55,7 @@ func TestShop_AllPhases(t *testing.T) {
 		file := l.build("2.0.0", "2.0.0", "")
 		l.onEach("echo PGPASSWORD=outdated >> /etc/shop.env")
 		failed := l.underWriters(func() {
-			wantWords(l.t, l.failsChecks(file), "password authentication failed")
+			wantWords(l.t, l.failsChecks(shopUpgrade+file), "password authentication failed")
 		})
 		if failed > 0 {
 			l.t.Errorf("%d requests failed", failed)
@@ -78,15 +79,18 @@ func TestShop_AllPhases(t *testing.T) {
 	})
 }
 
-// failsChecks ships a package whose checks fail, and returns the output. The start is refused if they answer within
+// failsChecks runs an upgrade whose checks fail, and returns the output. The start is refused if they answer within
 // its limit. On a busy machine they do not, and the run fails before it changes a host.
-func (l shopLab) failsChecks(file string) string {
-	cmd := l.CLI(testContext(l.t), l.Hosts[0], l.password, strings.Fields(shopUpgrade+file+" -o table")...)
+func (l hostLab) failsChecks(upgrade string) string {
+	cmd := l.CLI(testContext(l.t), l.Hosts[0], l.password, strings.Fields(upgrade+" -o table")...)
 	out, err := cmd.CombinedOutput()
 	want := 6
 	if strings.Contains(string(out), "started by admin") {
 		want = 1
-		wantWords(l.t, string(out), "nothing was changed")
+		harmless := regexp.MustCompile(`nothing\s+was\s+changed|has\s+stopped\s+nothing`)
+		if !harmless.Match(out) {
+			l.t.Errorf("the run does not say that it has left the hosts alone:\n%s", out)
+		}
 	}
 	if cmd.ProcessState.ExitCode() != want {
 		l.t.Fatalf("the command ended with %v, want the exit code %d:\n%s", err, want, out)

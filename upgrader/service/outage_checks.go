@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -95,6 +96,9 @@ func (a *Agent) askData(ctx context.Context, t *agent.Task) error {
 	if err == nil && len(expanding) == 0 {
 		due, err = a.askChecks(ctx, up, t.Members, up.Archive.MigrationsOf(model.Offline), t.Announce)
 	}
+	if err == nil && len(expanding) == 0 {
+		err = a.checkObstacles(ctx, up, t.Members, due)
+	}
 	if separate, is := errors.AsType[separateError](err); is {
 		err = step.Failure(separate.Error() + ": " + separateRemedy)
 	}
@@ -106,6 +110,24 @@ func (a *Agent) askData(ctx context.Context, t *agent.Task) error {
 		t.Outcome = rollout.PlanOutage(up, t.Members, len(expanding) > 0, due)
 	}
 	return err
+}
+
+// checkObstacles returns a failure if a host has an obstacle to the run's outage. The start has looked for those too,
+// but goes on without the answers that are slow.
+func (a *Agent) checkObstacles(ctx context.Context, up *model.Upgrade, members map[string]model.Member, due []model.Conversion) error {
+	planned := outage.Plan(up, members, due)
+	if planned == nil {
+		return nil
+	}
+	var limit time.Duration
+	for _, b := range up.Archive.Services {
+		limit = max(limit, b.Timeout)
+	}
+	found, unanswered := a.surveyOutage(ctx, planned, members, limit)
+	if refusals := agent.Refusals(found, up.Options); len(refusals) > 0 {
+		return step.Failure(strings.Join(refusals, "; "))
+	}
+	return unanswered
 }
 
 // announceLimit is how long an operator's request waits for the checks. A client gives up after 30 s, and the run asks
@@ -141,7 +163,8 @@ func (a *Agent) outageFindings(ctx context.Context, p ledger.Picture, up *model.
 	}
 	if planned = outage.Plan(up, p.Members, due); planned != nil {
 		found = append(found, announcement(up, planned, p.Members))
-		found = append(found, a.surveyOutage(ctx, planned, p.Members)...)
+		obstacles, _ := a.surveyOutage(ctx, planned, p.Members, announceLimit) // checkObstacles asks again
+		found = append(found, obstacles...)
 	}
 	return planned, found
 }
@@ -174,17 +197,20 @@ func (a *Agent) askBeforeStart(ctx context.Context, up *model.Upgrade,
 	return nil, new(outageFinding(model.Advice, what, ""))
 }
 
-// surveyOutage returns the hosts' obstacles to an outage. A host that does not answer has a finding of its own, and
-// the hold asks again.
-func (a *Agent) surveyOutage(ctx context.Context, o *model.Outage, members map[string]model.Member) (found []model.Finding) {
+// surveyOutage returns the hosts' obstacles to an outage, and an error for those that do not answer in time.
+func (a *Agent) surveyOutage(ctx context.Context, o *model.Outage, members map[string]model.Member,
+	timeout time.Duration) (found []model.Finding, unanswered error) {
 	var answers []dataAnswer
 	for _, in := range outage.Stopping(o) {
 		order := host.OutageOrder{Step: host.StepSurvey, Services: outage.Services(o)}
 		q := dataQuestion{Service: in.Service, Image: in.Target, Order: order}
 		answers = append(answers, dataAnswer{member: in.Member, dataQuestion: q})
 	}
-	a.asker(members).askAll(ctx, announceLimit, answers)
+	a.asker(members).askAll(ctx, timeout, answers)
 	for _, answer := range answers {
+		if answer.err != nil {
+			unanswered = fmt.Errorf("ask %s for obstacles to the outage: %w", members[answer.member].Name, answer.err)
+		}
 		if answer.Failure != "" {
 			answer.Findings = append(answer.Findings, outageFinding(model.Hard, answer.Failure, ""))
 		}
@@ -197,7 +223,7 @@ func (a *Agent) surveyOutage(ctx context.Context, o *model.Outage, members map[s
 			found = append(found, f)
 		}
 	}
-	return found
+	return found, unanswered
 }
 
 func outageFinding(severity model.Severity, what, remedy string) model.Finding {

@@ -24,6 +24,7 @@ type outageWorld struct {
 	backups         []backup
 	acknowledged    int // the number of all writes
 	unholdable      *member
+	obstructed      *member               // its survey finds an obstacle
 	helperDown      map[*member]time.Time // until when
 
 	asked   bool     // an operator has asked for a rollback
@@ -112,6 +113,10 @@ func (h fakeHost) TakeStep(ctx context.Context, service, image string, o host.Ou
 			r = w.askCheck(in, o.Migration)
 		case host.StepLook:
 			r = in.look()
+		case host.StepSurvey:
+			if w.obstructed == h.m {
+				r.Findings = []model.Finding{{Name: model.FindingOutage, Severity: model.Hard, What: "a key is gone in the outage"}}
+			}
 		case host.StepBackUp:
 			r = w.backUp(in, o.Reason)
 		case host.StepHold, host.StepStop, host.StepRecall:

@@ -311,6 +311,20 @@ func TestOutage_NothingDue(t *testing.T) {
 	})
 }
 
+// A start goes on without the answer of a slow host.
+func TestOutage_ObstacleThatStartHasMissed(t *testing.T) {
+	playOutage(t, 1, func(o *operator) {
+		o.obstructed = o.members[0]
+		o.begin()
+		o.awaitRest()
+		o.wantInResult("a key is gone in the outage; this run has stopped nothing")
+		o.checkServing(0)
+		o.obstructed = nil
+		o.mustTake("start")
+		o.checkServing(1)
+	})
+}
+
 func TestOutage_NotAnnounced(t *testing.T) {
 	playOutage(t, 1, func(o *operator) {
 		o.stage(serviceUpgrade)
