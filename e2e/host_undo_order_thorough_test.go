@@ -24,7 +24,7 @@ func TestUndo_BeginsAtCutOffLeader(t *testing.T) {
 
 	out := l.theseus(0, "run undo --yes --probation 1s")
 
-	if first := regexp.MustCompile(`n\d: claimed`).FindString(out); !strings.HasPrefix(first, leader.Name) {
+	if first := regexp.MustCompile(`n\d: draining`).FindString(out); !strings.HasPrefix(first, leader.Name) {
 		t.Errorf("the undo began with %q, and %s leads", first, leader.Name)
 	}
 	if strings.Contains(out, "patroni: handed leadership") {
