@@ -19,6 +19,7 @@ func HeldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen) (found []model
 	if !up.Options.Beside() {
 		return nil
 	}
+	p.Runs = append(p.Beside(up), up) // the record of a run that is repeated still has the failures of its last try
 	inRun := func(id string) bool { return up.Member(id) != nil }
 	seen.Silent = slices.DeleteFunc(seen.Silent, inRun)
 	withOwnFaults := p.Estate().Rule(lease.Lease{Run: up}, seen)

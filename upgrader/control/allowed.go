@@ -135,7 +135,7 @@ func completionStep(up *model.Upgrade) string {
 
 // hasLateMembers reports whether members have yet to catch up with a finished upgrade.
 func hasLateMembers(p ledger.Picture, up *model.Upgrade) bool {
-	return report.BehindTarget(p, up) != "" || up.Turn != nil
+	return report.Behind(p, up) != "" || up.Turn != nil
 }
 
 // startable reports in changes whether the records allow a new start; the members' own checks may still

@@ -37,7 +37,7 @@ func PlanTo(p ledger.Picture, up *model.Upgrade, past []model.Upgrade, version s
 			return model.Plan{}, report.RefuseAbsent(p)
 		}
 		if kind.Of(up).HasPasses {
-			return ofServices(p, up, past), nil
+			return ofServices(up, past), nil
 		}
 		if k := kind.Of(up); !k.HasPackage {
 			return model.Plan{}, model.Problemf(model.Conflict, "%s has no version to plan for: name one with --to", k.Name(up.Archive))
@@ -82,10 +82,10 @@ func isNotReleaseLine(text string) bool {
 // planHops returns a plan's hops (the successive upgrades), without the steps of each.
 func planHops(p ledger.Picture, up *model.Upgrade, to string, known []release.Release) (model.Plan, error) {
 	plan := model.Plan{From: startVersion(p, up), To: strings.TrimPrefix(to, "v"), Hops: []model.Hop{}}
-	way, err := release.Path(plan.From, to, releases(p, up, known))
+	way, err := release.Path(plan.From, to, releases(up, known))
 	var none *release.NoWay
 	switch {
-	case errors.As(err, &none) && none.Rule == release.Equal && (uncompleted(p, up) || stagedAgain(p, up)):
+	case errors.As(err, &none) && none.Rule == release.Equal && (uncompleted(up) || stagedAgain(p, up)):
 		// The plan has no hop: it only completes the upgrade, or brings every member to the same build.
 	case errors.As(err, &none) && none.Rule == release.Equal:
 		return plan, model.Problemf(model.Refused, "the cluster is at %s already: there is nothing to plan", plan.From)
@@ -93,8 +93,8 @@ func planHops(p ledger.Picture, up *model.Upgrade, to string, known []release.Re
 		return plan, model.Problemf(model.Refused, "plan: %v", err)
 	}
 	for _, h := range way.Hops {
-		backup := backedUp(h.Rule) || migrates(p, up, h) != ""
-		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, up, h),
+		backup := backedUp(h.Rule) || migrates(up, h) != ""
+		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(up, h),
 			Known: h.Source, Backup: backup})
 	}
 	plan.Warn = way.Warn
@@ -103,7 +103,7 @@ func planHops(p ledger.Picture, up *model.Upgrade, to string, known []release.Re
 }
 
 // migrates lists the migrations of a hop's package, if that package is staged.
-func migrates(p ledger.Picture, up *model.Upgrade, h release.Hop) string {
+func migrates(up *model.Upgrade, h release.Hop) string {
 	if h.Source != fromStaged {
 		return ""
 	}
@@ -117,7 +117,7 @@ func migrates(p ledger.Picture, up *model.Upgrade, h release.Hop) string {
 // startVersion returns the first hop's starting version: the cluster version, or the target version of an
 // upgrade that only awaits completion.
 func startVersion(p ledger.Picture, up *model.Upgrade) string {
-	if uncompleted(p, up) {
+	if uncompleted(up) {
 		return up.Archive.Version
 	}
 	return p.Cluster.Version
@@ -130,12 +130,12 @@ func stagedAgain(p ledger.Picture, up *model.Upgrade) bool {
 }
 
 // uncompleted reports whether an upgrade is finished but not completed.
-func uncompleted(p ledger.Picture, up *model.Upgrade) bool {
+func uncompleted(up *model.Upgrade) bool {
 	return up != nil && up.Phase == model.PhaseFinished && !up.Completed
 }
 
 // releases returns the known releases, plus the staged one with its package's rules.
-func releases(p ledger.Picture, up *model.Upgrade, known []release.Release) (all []release.Release) {
+func releases(up *model.Upgrade, known []release.Release) (all []release.Release) {
 	if up != nil && up.Phase != model.PhaseFinished {
 		o := stage.VersionRules(up.Archive)
 		all = append(all, release.Release{Version: up.Archive.Version, Lowest: o.Lowest, Skips: o.Skips, Source: fromStaged})
@@ -157,9 +157,9 @@ func prerequisites(p ledger.Picture, up *model.Upgrade, plan model.Plan) []strin
 	switch {
 	case up.Status() == "working":
 		return []string{fmt.Sprintf("wait for the end of %s, which is in progress: %s", name, report.StatusHint)}
-	case uncompleted(p, up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0:
+	case uncompleted(up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0:
 		return []string{fmt.Sprintf("%s waits for %s: `theseus system upgrade progress`", name, report.DataText(p, up, rollout.Unfinished(up, model.Expand, model.Migrate)))}
-	case uncompleted(p, up):
+	case uncompleted(up):
 		return []string{fmt.Sprintf("%s is not completed: see what it waits for (`theseus system upgrade status`), or end it with `theseus system upgrade complete`", name)}
 	case up.Phase == model.PhaseFinished:
 		return nil

@@ -7,13 +7,12 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/model/service"
-	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // ofServices returns the plan for the service upgrade on record, with one hop per service.
-func ofServices(p ledger.Picture, up *model.Upgrade, past []model.Upgrade) model.Plan {
+func ofServices(up *model.Upgrade, past []model.Upgrade) model.Plan {
 	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
 	plan.FromLabel, plan.ToLabel = service.Labels(up)

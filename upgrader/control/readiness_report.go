@@ -111,7 +111,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, up *model.Upgr
 		return
 	case InProgress(up):
 		row.Note = "the upgrade is in progress, and has its own trial runs"
-		c.findAbsent(ctx, p, up, m, row)
+		c.findAbsent(ctx, up, m, row)
 		return
 	case slices.ContainsFunc(row.Findings, func(f model.Finding) bool { return f.Severity == model.Hard }):
 		row.Note = "no trial run until the findings are fixed"
@@ -135,7 +135,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, up *model.Upgr
 }
 
 // findAbsent adds a finding if a participant of the running upgrade is down or unhealthy.
-func (c *Checker) findAbsent(ctx context.Context, p ledger.Picture, up *model.Upgrade, m model.Member, row *model.CheckMember) {
+func (c *Checker) findAbsent(ctx context.Context, up *model.Upgrade, m model.Member, row *model.CheckMember) {
 	if part := up.Member(m.ID); part == nil || !rollout.Included(*part) {
 		return
 	}

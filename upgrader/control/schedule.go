@@ -15,7 +15,7 @@ import (
 )
 
 // schedule schedules the start, replacing any earlier schedule.
-func (s *Service) schedule(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, at time.Time, by string) error {
+func (s *Service) schedule(ctx context.Context, up *model.Upgrade, o model.Options, at time.Time, by string) error {
 	later := &model.Schedule{Options: o, By: by}
 	if !at.IsZero() {
 		later.At = model.Stamp(at)

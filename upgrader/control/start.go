@@ -38,7 +38,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 		return err
 	}
 	if later {
-		return s.schedule(ctx, p, up, options, o.At, by)
+		return s.schedule(ctx, up, options, o.At, by)
 	}
 	err = s.start(ctx, p, up, options, by, found)
 	if errors.Is(err, fsm.ErrConflict) {

@@ -166,7 +166,7 @@ func excluded(p ledger.Picture, up *model.Upgrade, names []string) (ids []string
 	for _, text := range names {
 		m, known := p.Named(text)
 		if !known {
-			noun, list := partsOf(p, up)
+			noun, list := partsOf(up)
 			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no %s %q", noun, text),
 				"`"+list+"` lists the "+noun+"s"))
 		} else if !slices.Contains(ids, m.ID) {
@@ -177,7 +177,7 @@ func excluded(p ledger.Picture, up *model.Upgrade, names []string) (ids []string
 }
 
 // partsOf returns the word for one participant of a run, and the command that lists them.
-func partsOf(p ledger.Picture, up *model.Upgrade) (noun, list string) {
+func partsOf(up *model.Upgrade) (noun, list string) {
 	if kind.Of(up).TakesHost {
 		return "host", "theseus host list"
 	}
@@ -195,7 +195,7 @@ func checkQuorum(p ledger.Picture, up *model.Upgrade, voters, exclude []string) 
 	if len(exclude) == 0 || len(voters) == 0 || left >= quorum {
 		return nil
 	}
-	noun, _ := partsOf(p, up)
+	noun, _ := partsOf(up)
 	return []model.Finding{preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: without %s, only %d of %d voters are left, but a quorum needs %d",
 		strings.Join(report.Names(p, exclude), ", "), left, len(voters), quorum), "exclude fewer "+noun+"s")}
 }

@@ -26,7 +26,7 @@ func (s *Service) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 	if err != nil {
 		return model.Unstaged{}, err
 	}
-	if up := up; kind.Of(up).HasPackage && up.Status() == "finished" && !up.Completed {
+	if kind.Of(up).HasPackage && up.Status() == "finished" && !up.Completed {
 		return model.Unstaged{}, model.Problemf(model.Conflict, "%s has finished, so nothing is left to stop: "+
 			"use `%s` or `%s`", kind.Of(up).Name(up.Archive), kind.Command(up, "complete"), kind.Command(up, "rollback"))
 	}
@@ -50,7 +50,7 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, up *model.Upgra
 	}
 	if up.Phase.Status() == "working" {
 		// A conflict is not retried: if the upgrade has just finished, that would make it permanent.
-		err := s.stop(ctx, p, up, by)
+		err := s.stop(ctx, up, by)
 		return model.Unstaged{Pending: err == nil}, explainConflict(err, "stopped")
 	}
 	if err := removable(p, up); err != nil {
@@ -72,7 +72,7 @@ func (s *Service) unstage(ctx context.Context, p ledger.Picture, up *model.Upgra
 }
 
 // stop asks that a running upgrade ends after the current step.
-func (s *Service) stop(ctx context.Context, p ledger.Picture, up *model.Upgrade, by string) error {
+func (s *Service) stop(ctx context.Context, up *model.Upgrade, by string) error {
 	id, note := up.ID, "stop asked by "+by
 	return s.Propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: id, By: by, Note: note})
 }

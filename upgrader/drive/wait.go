@@ -28,11 +28,11 @@ func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture, up *model.
 		return false, nil
 	}
 	d.clock.Told = passed
-	return true, d.elapsed(ctx, p, up, key, passed)
+	return true, d.elapsed(ctx, up, key, passed)
 }
 
 // elapsed records a wait's elapsed time, and preserves the recorded reason for the wait.
-func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, up *model.Upgrade, key string, passed time.Duration) error {
+func (d *Driver) elapsed(ctx context.Context, up *model.Upgrade, key string, passed time.Duration) error {
 	if w := up.Wait; w.For == key && w.Why != "" {
 		return d.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why, Unanswered: w.Unanswered}})
 	}

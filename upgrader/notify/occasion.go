@@ -123,15 +123,14 @@ func because(reason string) string {
 }
 
 // waiting returns the message that a started upgrade needs an operator. Failures are reported by ended.
-func waiting(p ledger.Picture, up *model.Upgrade) []model.Notice {
-	u := up
+func waiting(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	if u.Phase == model.PhaseStaged || u.Phase == model.PhaseFailed {
 		return nil
 	}
-	if report.OnlyLacksApproval(p, up) { // it has its own type of message
+	if report.OnlyLacksApproval(p, u) { // it has its own type of message
 		return nil
 	}
-	w := report.Waiting(p, up)
+	w := report.Waiting(p, u)
 	if w == nil {
 		return nil
 	}

@@ -58,7 +58,7 @@ func (f *facts) addRecent(v *fsm.View) (err error) {
 // turnBetween reports whether a run other than a patch has worked on a host's services or packages between two times. A
 // turn that has taken its own updates back counts too, since its scripts may have left something behind.
 func (f facts) turnBetween(id, run, from, to string) bool {
-	runs := f.Runs
+	runs := slices.Clone(f.Runs)
 	for i := range f.recent {
 		runs = append(runs, &f.recent[i])
 	}

@@ -42,7 +42,7 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	}
 	serviceIssues(p, add)
 	all = append(all, serviceDataIssues(p)...)
-	if up := p.OwnOrRelease(); up != nil {
+	if up := ownShown(p); up != nil {
 		for _, row := range up.Members {
 			for _, f := range memberFailures(p, up, row) {
 				add(row.ID, f)
@@ -58,6 +58,15 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 		add(id, reason)
 	}
 	return append(all, missingMigrations(p)...)
+}
+
+// ownShown returns the upgrade of Theseus by which members are judged, or nil. The release counts only while no run is on
+// record, because the advised commands would act on that run.
+func ownShown(p ledger.Picture) *model.Upgrade {
+	if len(p.Runs) > 0 {
+		return p.Own()
+	}
+	return p.OwnOrRelease()
 }
 
 // memberFailures returns a member's trial-run findings and failure. A member that was reverted on request has no

@@ -13,9 +13,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// BehindTarget names the members that do not run the target.
-func BehindTarget(p ledger.Picture, up *model.Upgrade) string { return Behind(p, up) }
-
 // Lags reports whether a member has yet to catch up with an upgrade. For a service upgrade, it considers only
 // the service that is currently being upgraded.
 func Lags(up *model.Upgrade, m model.Member) bool {

@@ -173,7 +173,7 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 
 // versionAfter returns the cluster version after the upgrade that is under way, if there is one.
 func versionAfter(p ledger.Picture) string {
-	if up := p.OwnOrRelease(); up != nil && (up.Status() == "working" || up.Status() == "finished") {
+	if up := ownShown(p); up != nil && (up.Status() == "working" || up.Status() == "finished") {
 		return up.Archive.Version
 	}
 	return p.Cluster.Version

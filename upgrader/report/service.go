@@ -99,7 +99,7 @@ func waveText(p ledger.Picture, up *model.Upgrade) string {
 }
 
 // pointWait describes an upgrade's wait before its point of no return.
-func pointWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
+func pointWait(run *model.Upgrade) *view.WaitingFor {
 	up := service.ShownPass(run)
 	w := &view.WaitingFor{Subject: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass),
 		Since: waitBegan(up), Options: []choice{

@@ -12,7 +12,7 @@ import (
 // Unexpected returns an issue if a member runs a build that the upgrade on record did not install, with the
 // build's origin if that is known.
 func Unexpected(p ledger.Picture, m model.Member) []string {
-	own := p.OwnOrRelease()
+	own := ownShown(p)
 	var row *model.Progress
 	if own != nil {
 		row = own.Member(m.ID)
@@ -48,7 +48,7 @@ func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 	if p.RolledBack(m) {
 		m.Version, _ = p.Origin(m) // use the member's original version, so as not to advise upgrading the others to a rolled-back build
 	}
-	if up := p.OwnOrRelease(); up != nil {
+	if up := ownShown(p); up != nil {
 		if !release.Older(up.Archive.Version, version) {
 			version = up.Archive.Version
 		}

@@ -168,7 +168,7 @@ func runWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 		return addFurtherWaits(p, run, bakeWait(p, run, w))
 	}
 	if rollout.HeldAtPoint(up) {
-		return pointWait(p, run)
+		return pointWait(run)
 	}
 	if up.Paused != nil {
 		w.Subject += "; then it pauses, asked by " + up.Paused.By
@@ -304,7 +304,7 @@ func RanTarget(p ledger.Picture, up *model.Upgrade) bool {
 // no job.
 func finishedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 	up, choose := service.ShownPass(run), kind.ChoicesOf(run)
-	late := BehindTarget(p, run)
+	late := Behind(p, run)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
 	case up.Completed && up.Job != "":

@@ -52,7 +52,7 @@ func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, up *model
 
 // older returns a member that runs a different image than the canary, preferably this one, or "".
 func (p *Canary) older(on ledger.Picture, up *model.Upgrade, canary string) string {
-	for _, id := range append([]string{p.Self.ID}, readers(on, up, canary)...) {
+	for _, id := range append([]string{p.Self.ID}, readers(up, canary)...) {
 		if m, known := on.Members[id]; known && m.Image != on.Members[canary].Image {
 			return id
 		}

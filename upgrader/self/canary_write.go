@@ -62,7 +62,7 @@ func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, up *model
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	readerIDs := readers(on, up, canary)
+	readerIDs := readers(up, canary)
 	answers := make(chan answer, len(readerIDs))
 	for _, id := range readerIDs {
 		go func() {
@@ -85,7 +85,7 @@ func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, up *model
 // passedNote returns the transcript note for a canary that passed. compared is whether its API was compared.
 func passedNote(on ledger.Picture, up *model.Upgrade, canary string, compared bool) string {
 	passed := on.Members[canary].Name + ": canary passed: write, remote read"
-	if readers(on, up, canary)[0] == canary {
+	if readers(up, canary)[0] == canary {
 		passed = on.Members[canary].Name + ": canary passed: write, read"
 	}
 	if !compared {
@@ -96,7 +96,7 @@ func passedNote(on ledger.Picture, up *model.Upgrade, canary string, compared bo
 
 // readers returns the members to read through: all participants except the canary, or the canary if it is
 // alone.
-func readers(on ledger.Picture, up *model.Upgrade, canary string) (ids []string) {
+func readers(up *model.Upgrade, canary string) (ids []string) {
 	for _, row := range up.Members {
 		if rollout.Included(row) && row.ID != canary {
 			ids = append(ids, row.ID)

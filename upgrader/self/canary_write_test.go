@@ -19,7 +19,7 @@ func TestReaders_ChosenToCheckCanaryWrite(t *testing.T) {
 		for _, id := range one.ids {
 			p.Default().Members = append(p.Default().Members, model.Progress{ID: id, Step: model.StepWaiting})
 		}
-		if diff := cmp.Diff(one.readers, readers(p, p.Default(), "n1")); diff != "" {
+		if diff := cmp.Diff(one.readers, readers(p.Default(), "n1")); diff != "" {
 			t.Errorf("members %v: %s", one.ids, diff)
 		}
 	}

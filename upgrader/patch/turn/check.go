@@ -39,7 +39,7 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 	} else if err != nil {
 		return a.noteOnce(ctx, up, err)
 	}
-	if len(findings) > 0 && leavesBehind(t.Picture, t.Upgrade, a.Self.ID, noUpdates) {
+	if len(findings) > 0 && leavesBehind(t.Upgrade, a.Self.ID, noUpdates) {
 		c := fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: model.HostWork{LeftBehind: true}}
 		if err := a.Propose(ctx, fsm.OpHostWork, c); err != nil {
 			return err
@@ -51,7 +51,7 @@ func (a *Agent) checkHost(ctx context.Context, t *agent.Task) error {
 
 // leavesBehind reports whether a run goes on without a host that has failed its checks. noUpdates is set if the host cannot get
 // its updates. Any other finding on a first host holds the others up, because it may come from an earlier patch.
-func leavesBehind(p ledger.Picture, up *model.Upgrade, member string, noUpdates bool) bool {
+func leavesBehind(up *model.Upgrade, member string, noUpdates bool) bool {
 	switch {
 	case !patch.Updates(up):
 		return false

@@ -93,7 +93,7 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, up *model.Upgrad
 		f := model.Finding{Name: patch.FindingPackages, Severity: model.Hard,
 			Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))}
 		silentInUndo := !peer.IsAnswer(err) && up.Archive.Hosts.UndoOf != ""
-		if silentInUndo || model.KindOf(err) == model.Refused && leavesBehind(p, up, rows[i].ID, true) {
+		if silentInUndo || model.KindOf(err) == model.Refused && leavesBehind(up, rows[i].ID, true) {
 			rows[i].Host.LeftBehind = true
 			f.Severity, f.Remedy = model.Advice, "the run goes on with the other hosts, and then fails"
 		}
