@@ -21,14 +21,15 @@ import (
 func (s Adoptee) withoutUnitsDirectory(uses []use) (others, working []use) {
 	own := map[string]bool{}
 	for _, pid := range s.Unit.Processes {
-		own[proc.ControlGroups(pid)] = true
+		group, _ := proc.ControlGroups(pid)
+		own[group] = group != ""
 	}
 	for _, u := range uses {
-		group := proc.ControlGroups(u.PID)
+		group, ended := proc.ControlGroups(u.PID)
 		switch {
 		case u.Kind != proc.Directory:
 			others = append(others, u)
-		case group == "": // the process has ended
+		case ended:
 		case own[group]:
 			working = append(working, u)
 		default:

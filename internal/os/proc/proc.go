@@ -3,11 +3,14 @@ package proc
 
 import (
 	"bytes"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -210,8 +213,12 @@ func Sockets(pid int) (inodes []string) {
 	return inodes
 }
 
-// ControlGroups returns the kernel's list of a process's control groups, or "" if the process has ended.
-func ControlGroups(pid int) string { return listOf(pid).read("cgroup") }
+// ControlGroups returns the kernel's list of a process's control groups, or "" if it cannot be read. ended is set if the
+// cause is the end of the process.
+func ControlGroups(pid int) (list string, ended bool) {
+	raw, err := os.ReadFile(listOf(pid).dir + "/cgroup")
+	return string(raw), errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH)
+}
 
 // InContainer reports whether a process has a root file system of its own. A chroot or a sandbox of systemd
 // does not count, since its programs are the host's.

@@ -35,9 +35,9 @@ func TestBeat_WireFormat(t *testing.T) {
 
 func TestStartupTimeout_UsesLongestTrialRun(t *testing.T) {
 	r := AttemptsBeside(t.TempDir() + "/theseusd")
-	recordTrial := func(v int, image string, took time.Duration) {
+	recordTrial := func(image string, took time.Duration) {
 		t.Helper()
-		if err := r.Tried(SelfCheckReport{V: v, Image: image, Took: took}); err != nil {
+		if err := r.Tried(SelfCheckReport{V: SelfCheckVersion, Image: image, Took: took}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -48,11 +48,11 @@ func TestStartupTimeout_UsesLongestTrialRun(t *testing.T) {
 		}
 	}
 	want("a", 0)
-	recordTrial(SelfCheckVersion, "a", time.Minute)
-	recordTrial(SelfCheckVersion, "a", time.Millisecond)
+	recordTrial("a", time.Minute)
+	recordTrial("a", time.Millisecond)
 	want("a", startFactor*time.Minute)
 	want("b", 0)
-	recordTrial(SelfCheckVersion, "b", time.Millisecond)
+	recordTrial("b", time.Millisecond)
 	want("b", shortestStart)
 	want("a", 0)
 }
