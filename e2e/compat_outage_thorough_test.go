@@ -34,7 +34,7 @@ func TestRelease_LeftOutage(t *testing.T) {
 	wantWords(t, l.theseus(0, "status"), "needs you", "the data may no longer fit the old version")
 
 	l.theseus(0, "system upgrade stage "+l.shared("till-"+failed.Version()+".zip"))
-	wantWords(t, l.theseus(6, "system upgrade rollback"), withConsent)
+	wantRollbackOffer(t, l.theseus(6, "system upgrade rollback"), "writes")
 	l.rollBack()
 	l.wantServing(l.running)
 	l.theseus(0, "system upgrade unstage")

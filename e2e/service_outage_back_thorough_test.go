@@ -61,7 +61,7 @@ var waysOut = []struct {
 	take func(l tillLab, end badEnd, r lab.TillRelease)
 }{
 	{"again", func(l tillLab, end badEnd, r lab.TillRelease) {
-		start := "system upgrade start"
+		start := "system upgrade start till@" + r.Version()
 		if end.served {
 			start += " --force"
 		}

@@ -160,7 +160,7 @@ func (l tillLab) strikeIn(s outageStage, f outageFault) {
 	case code == 8:
 		l.wantHeld(l.Hosts...)
 		l.awaitHostsOnline()
-		wantWords(l.t, l.theseus(6, "system upgrade rollback"), withConsent)
+		wantRollbackOffer(l.t, l.theseus(6, "system upgrade rollback"), "writes")
 		l.rollBack()
 	}
 }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -65,6 +66,14 @@ func (l tillLab) wantOrder(want string) {
 
 const withConsent = "system upgrade rollback --ignore writes"
 
+// wantRollbackOffer checks that a text has the command of a rollback that names its upgrade, and ignores a risk.
+func wantRollbackOffer(t *testing.T, text, risk string) {
+	t.Helper()
+	if !regexp.MustCompile(`system\s+upgrade\s+rollback\s+\w+@\S+\s+--ignore\s+` + risk).MatchString(text) {
+		t.Errorf("%q does not offer a rollback with --ignore %s", text, risk)
+	}
+}
+
 // rollBack asks for a rollback that may drop writes. Those must be in the copy that its result names.
 func (l tillLab) rollBack() string {
 	l.t.Helper()
@@ -98,8 +107,8 @@ func TestService_Outage(t *testing.T) {
 
 	l.clearEvents()
 	_, file = l.release(lab.TillRelease{Fault: "exits"})
-	wantWords(t, l.theseus(8, "system upgrade "+file+shipNow+" --on-failure rollback"), withConsent)
-	wantWords(t, l.theseus(6, "system upgrade rollback"), withConsent)
+	wantRollbackOffer(t, l.theseus(8, "system upgrade "+file+shipNow+" --on-failure rollback"), "writes")
+	wantRollbackOffer(t, l.theseus(6, "system upgrade rollback"), "writes")
 	l.wantOrder("backup migrate till-start")
 	l.wantCount("undo", 0)
 	l.rollBack()

@@ -39,7 +39,8 @@ func TestOutage_OtherWriters(t *testing.T) {
 		l.on(n2, "rm /etc/systemd/system/import.service.d/theseus-hold-*; systemctl daemon-reload; systemctl start import")
 		l.openGate("migrate")
 		_, out := wait(8)
-		wantWords(t, out, "may have taken writes since the backup (on n2", withConsent)
+		wantWords(t, out, "may have taken writes since the backup (on n2")
+		wantRollbackOffer(t, out, "writes")
 		l.wantCount("undo", 0)
 		if out := l.theseus(6, "system upgrade verify"); strings.Contains(out, "not on record") {
 			t.Error("verify does not know the outage")
@@ -59,7 +60,8 @@ func TestOutage_OtherWriters(t *testing.T) {
 	l.step("the copy fails", func(t *testing.T, l tillLab) {
 		defer l.fail("copy")()
 		_, out := l.ship(lab.TillRelease{Fault: "breaks"}, 8, shipNow)
-		wantWords(t, out, "no undo has run", "rollback --ignore backup")
+		wantWords(t, out, "no undo has run")
+		wantRollbackOffer(t, out, "backup")
 		l.theseus(8, "system upgrade rollback")
 		l.wantCount("undo", 0)
 		wantWords(t, l.theseus(0, "system upgrade rollback --ignore backup"), "without a copy")

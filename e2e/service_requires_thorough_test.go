@@ -32,7 +32,7 @@ func TestService_Requirements(t *testing.T) {
 				t.Errorf("%s: %q is not in %v", fields, text, err)
 			}
 		}
-		unstageNow(t, c)
+		must[string](t)(c.CLI(ctx, m, "system", "upgrade", "unstage", "shop"))
 	}
 
 	ship("1.0.1", "requires: {memory: 900TiB, disk: 900TiB, backup: 1h, companions: {db: 2.x, mq: 1.x}}", "",

@@ -145,7 +145,9 @@ func (l shopLab) waitsForConsent() {
 	file := l.build("2.0.0", "2.0.0", shopExits)
 	before := l.schema()
 	l.underWriters(func() {
-		wantWords(l.t, l.theseus(8, shopUpgrade+file), "this build cannot start", "rollback --ignore writes")
+		out := l.theseus(8, shopUpgrade+file)
+		wantWords(l.t, out, "this build cannot start")
+		wantRollbackOffer(l.t, out, "writes")
 		l.theseus(0, "system upgrade rollback --ignore writes")
 	})
 	l.wantServing("1.2.0")
@@ -167,7 +169,9 @@ func (l shopLab) renames() {
 		check(l.t, l.shop.Order(l.shop.Backend.IP, "late"))
 	}
 	all := l.sql("SELECT count(*) FROM shop_order")
-	wantWords(l.t, l.theseus(6, "system upgrade rollback"), "may drop all writes since", "rollback --ignore writes")
+	refusal := l.theseus(6, "system upgrade rollback")
+	wantWords(l.t, refusal, "may drop all writes since")
+	wantRollbackOffer(l.t, refusal, "writes")
 	l.wantCount(late, "1000")
 
 	*l.writers = (*l.writers)[:len(*l.writers)-3] // the rollback drops their later orders

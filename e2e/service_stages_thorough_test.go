@@ -23,7 +23,7 @@ func TestService_StagingThenProduction(t *testing.T) {
 	runsKV(t, kv, "1.0.0", "1.0.0", "1.0.1")
 	for _, options := range [][]string{{"--on", "env=production"}, nil} {
 		out, err := ship(options...)
-		if err == nil || !strings.Contains(out+err.Error(), "`theseus system upgrade complete`") {
+		if err == nil || !strings.Contains(out+err.Error(), "`theseus system upgrade complete kv@1.0.1`") {
 			t.Errorf("with %q during the soak of staging: %v\n%s", options, err, out)
 		}
 	}

@@ -26,7 +26,7 @@ func (s *Router) AllowOrigins(origins []string) error {
 		AllowedOrigins: origins,
 		AllowedMethods: []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete},
 		AllowedHeaders: []string{"Authorization", "Content-Type", "Content-Range", "If-None-Match", "Last-Event-ID",
-			"Prefer", "Traceparent", "X-Request-Id", "X-Theseus-Confirm", "X-Theseus-Upgrade"},
+			"Prefer", "Traceparent", "X-Request-Id", "X-Theseus-Confirm", "X-Theseus-Upgrade", "X-Theseus-Upgrade-Implied"},
 		ExposedHeaders: []string{"ETag", "Range", "Retry-After", "X-DRP-LIST-FILTER-COUNT", "X-DRP-LIST-TOTAL-COUNT", "X-Request-Id", "X-Theseus-Index"},
 		MaxAge:         600,
 	})(s.front)

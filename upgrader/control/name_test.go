@@ -169,3 +169,14 @@ func TestName_Upload(t *testing.T) {
 	d.want(d.ask(target.With(t.Context(), "shop"), "unstage", "ann"), "the upgrade of shop is not open")
 	d.want(d.ask(target.With(t.Context(), "git"), "unstage", "ann"), "")
 }
+
+func TestName_NextVersionIsBeingStaged(t *testing.T) {
+	d := newDeploys(t, "shop")
+	d.soak("shop", "2.0.0", "ci", "ci")
+	shop := target.With(t.Context(), "shop")
+	d.want(d.ask(shop, "complete", "ci"), "")
+	d.announce("shop", "2.0.1", "ci")
+	if err := d.ask(shop, "complete", "ci"); model.KindOf(err) != model.NotFound || !strings.Contains(err.Error(), "2.0.1 is being staged") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -332,6 +332,10 @@ func (r *Status) Plan(ctx context.Context, to string, known []string) (model.Pla
 	if err != nil {
 		return model.Plan{}, err
 	}
+	if name := target.Name(ctx); to != "" && target.IsPackage(name) && up != nil && up.OfServices() {
+		return model.Plan{}, model.Problemf(model.Malformed, "to: it plans upgrades of Theseus, and %s is a service: "+
+			"leave one of the two out, or use `theseus system upgrade plan --service NAME --to VERSION`", name)
+	}
 	past, err := r.past()
 	if err != nil {
 		return model.Plan{}, err

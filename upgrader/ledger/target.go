@@ -33,10 +33,10 @@ func (p Picture) Target(ctx context.Context) (Picture, *model.Upgrade, error) {
 		if !target.NamesArchive(name, s.Archive) {
 			return p, nil, refuseName(name, s.Archive)
 		}
-		if up != nil && !target.Names(name, up) {
-			up = nil
+		if up != nil && target.IsDigest(name) && target.Names(name, up) {
+			return p, up, nil // the same package is staged again
 		}
-		return p, up, nil
+		return p, nil, nil
 	}
 	shown := p.OrRelease(up)
 	switch {

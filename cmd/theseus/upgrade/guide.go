@@ -151,7 +151,7 @@ func (g *guide) confirmAndStart(api *client.Client, u client.Upgrade) (*client.C
 	if err := g.chooseMode(u); err != nil {
 		return nil, err
 	}
-	later := "theseus system upgrade start"
+	later := run.CommandFor(u, "start")
 	if g.o.Force { // the start would be refused without --force
 		later += " --force"
 	}
