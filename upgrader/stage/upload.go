@@ -92,10 +92,11 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	if err := spool.Keep(); err != nil {
 		return info, 0, fmt.Errorf("stage: store the upload: %w", err)
 	}
-	if err := r.replaceFailed(ctx, a, by); err != nil {
+	replaced, err := r.replaceFailed(ctx, a, by)
+	if err != nil {
 		return info, 0, err
 	}
-	return info, NewlyStaged, r.distribute(ctx, a, by, exclude)
+	return info, NewlyStaged, afterReplacing(replaced, r.distribute(ctx, a, by, exclude))
 }
 
 // resolveExcluded resolves the excluded members to IDs.

@@ -42,6 +42,12 @@ func started(u *client.Upgrade) bool {
 	return u != nil && (u.Status == "working" || u.Status == "finished")
 }
 
+// failedCleanly reports whether an upgrade of services has failed, and has left no host on its version.
+func failedCleanly(u client.Upgrade) bool {
+	ahead := slices.ContainsFunc(u.Nodes, func(n client.Node) bool { return model.Step(n.Step) == model.StepDone })
+	return u.Name != "" && u.Status == "failed" && !ahead
+}
+
 // subject returns the catalog name of the software being upgraded.
 func subject(u client.Upgrade) string { return cmp.Or(u.Service, staging.Product) }
 
@@ -101,6 +107,12 @@ func (p hopPath) plan(at catalog.Position, target catalog.Item, items []catalog.
 	if u == nil {
 		p.hops, p.warnings, err = catalog.PlanHops(at, target, items)
 		return p, err
+	}
+	if failedCleanly(*u) && u.Service == target.Name {
+		hops, warnings, err := catalog.PlanHops(at, target, items)
+		if err == nil && "sha256:"+hops[0].Item.SHA256 != u.Archive { // the first hop's package replaces that upgrade
+			return hopPath{from: at, hops: hops, warnings: warnings}, nil
+		}
 	}
 	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
 	onPath := run.ViewOf(*u).Traits().Upgrade && i >= 0 && items[i].Name == target.Name && !manifest.Lower(target.Version, u.To)
