@@ -259,6 +259,8 @@ type Upgrade struct {
 	SoakedAt string `json:"soaked-at,omitempty" level:"4"`
 	// Stood is for how long the soak's clock has stood, because all instances of a cluster failed their probes together.
 	Stood time.Duration `json:"stood,omitempty" level:"13"`
+	// Standing is set until the last of them has recovered.
+	Standing bool `json:"standing,omitempty" level:"13"`
 	// Asked is who requested the current or last rollback, or the stop.
 	Asked string `json:"asked,omitempty" level:"4"`
 

@@ -62,7 +62,8 @@ type UpgradeSoak struct {
 	Passed time.Duration `json:"passed"`
 
 	// Stood, if set, is recorded in place of Passed; see model.Upgrade.Stood.
-	Stood time.Duration `json:"stood,omitempty" level:"13"`
+	Stood    time.Duration `json:"stood,omitempty" level:"13"`
+	Standing bool          `json:"standing,omitempty" level:"13"`
 }
 
 // UpgradeComplete raises the cluster version. After that the upgrade cannot be rolled back.
@@ -135,7 +136,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
-		u.Stood = 0
+		u.Stood, u.Standing = 0, false
 		u.Pass, u.Approved = "", ""
 		u.MoreTurns, u.Waves = nil, 0
 		u.Lost = nil
@@ -244,6 +245,7 @@ func soakUpgrade(e entry, c UpgradeSoak) error {
 			return ErrConflict
 		}
 		u.SoakedAt = e.at
+		u.Standing = c.Standing
 		return nil
 	})
 }

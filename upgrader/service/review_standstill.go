@@ -48,17 +48,19 @@ type standstill struct {
 	counted time.Time       // up to when sum is counted; zero outside a standstill
 	sum     time.Duration   // of all standstills of the run
 	limit   time.Duration   // for sum
+	resumes bool            // the record shows a standstill that an earlier leader has not seen to its end
 	failing map[string]bool // the keys of the rows whose instances have failed together
 }
 
 func newStandstill(a *Agent, up *model.Upgrade) *standstill {
-	return &standstill{Agent: a, up: up, sum: up.Stood, failing: map[string]bool{}}
+	return &standstill{Agent: a, up: up, sum: up.Stood, resumes: up.Standing, failing: map[string]bool{}}
 }
 
 // update takes the result of a round of probes.
 func (s *standstill) update(ctx context.Context, p ledger.Picture, suspects []suspect) error {
 	for _, d := range suspects {
-		if !d.together {
+		stillFails := s.resumes && d.failing
+		if !d.together && !stillFails {
 			continue
 		}
 		s.failing[d.row.Key()] = true
@@ -69,10 +71,12 @@ func (s *standstill) update(ctx context.Context, p ledger.Picture, suspects []su
 			return err
 		}
 	}
+	s.resumes = false
 	if s.counted.IsZero() {
 		return nil
 	}
-	if err := s.count(ctx, p); err != nil || slices.ContainsFunc(suspects, s.covers) {
+	standing := slices.ContainsFunc(suspects, s.covers)
+	if err := s.count(ctx, p, standing); err != nil || standing {
 		return err
 	}
 	s.counted = time.Time{}
@@ -84,7 +88,7 @@ func (s *standstill) update(ctx context.Context, p ledger.Picture, suspects []su
 }
 
 // count adds the time since the last round, and records the sum. That keeps the soak's clock from running.
-func (s *standstill) count(ctx context.Context, p ledger.Picture) error {
+func (s *standstill) count(ctx context.Context, p ledger.Picture, standing bool) error {
 	if s.sum >= s.limit {
 		return nil
 	}
@@ -94,14 +98,15 @@ func (s *standstill) count(ctx context.Context, p ledger.Picture) error {
 	if p.Cluster.Level < fsm.WayBackLevel {
 		return nil
 	}
-	return ledger.IgnoreConflict(s.Propose(ctx, fsm.OpUpgradeSoak, fsm.UpgradeSoak{ID: s.up.ID, Run: s.up.Runs, Stood: s.sum}))
+	c := fsm.UpgradeSoak{ID: s.up.ID, Run: s.up.Runs, Stood: s.sum, Standing: standing}
+	return ledger.IgnoreConflict(s.Propose(ctx, fsm.OpUpgradeSoak, c))
 }
 
 func (s *standstill) begin(ctx context.Context, d suspect) error {
 	s.counted = time.Now().Add(-s.Poll) // the failure began at least one poll before it was seen
 	s.limit = cmp.Or(agent.HealthWaitOf(s.up.Options), s.up.Archive.Build(d.row.Service).Timeout)
 	left := (s.limit - s.sum).Round(time.Second)
-	if left <= 0 {
+	if left <= 0 || s.resumes {
 		return nil
 	}
 	return s.note(ctx, fmt.Sprintf("all instances of %s fail their probes, and none has died: the upgrade waits up to %s for them (%s: %s)",

@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // soakWithPatience begins a soak of a minute, in which all instances may fail for 20 seconds.
@@ -68,6 +69,21 @@ func TestStandstill_InstancesRecoverOneByOne(t *testing.T) {
 		}
 		w.finish()
 		w.expectCompleted()
+	})
+}
+
+// The earlier leader has seen all instances fail, and this one sees only the last of them.
+func TestStandstill_NextLeaderContinues(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.options.More = map[string]string{model.OptionHealthWait: "20s"}
+		w.soak(10 * time.Minute)
+		w.host("n3").sick = true
+		w.must(fsm.OpUpgradeSoak, fsm.UpgradeSoak{ID: "u", Run: 1, Stood: 5 * time.Second, Standing: true})
+		w.wait(10 * time.Second)
+		w.host("n3").sick = false
+		w.wait(3 * time.Second)
+		expect(w, "phase", w.upgrade().Phase, model.PhaseFinished)
+		expect(w, "standing", w.upgrade().Standing, false)
 	})
 }
 
