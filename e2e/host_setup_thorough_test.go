@@ -76,7 +76,10 @@ func TestHosts_SetUpLasts(t *testing.T) {
 	l.on(n1, strings.TrimPrefix(l.awaitCalls("foreign-restart")[0].Command, "sudo "))
 	call := l.awaitCalls("unscheduled")[0]
 	wantWords(t, l.theseus(0, "status"), call.Command)
-	shows(t, l.dashboard(), call.Command)
+	page := l.dashboard()
+	shows(t, page, "no schedule applies")
+	check(t, page.Click("In a shell")) // the call has a button, so its command is folded
+	shows(t, page, call.Command)
 	l.on(n1, strings.Replace(call.Command, "Sun", time.Now().AddDate(0, 0, 3).Format("Mon"), 1)) // the window must stay closed
 	l.awaitCalls()
 	l.on(n1, "V=3\n"+offerIdler+"/usr/lib/apt/apt.systemd.daily install; unattended-upgrade; dpkg -s idler | grep 'Version: 2'")

@@ -102,9 +102,9 @@ func (p *Page) Await(text string) error {
 // pollInterval is the polling interval.
 const pollInterval = 100 * time.Millisecond
 
-// Click clicks the button or the link that has this text, or this label for screen readers.
+// Click clicks the button, the link or the fold that has this text, or this label for screen readers.
 func (p *Page) Click(text string) error {
-	at := fmt.Sprintf(`(//dialog//button | //*[self::button or self::a][not(//dialog)])[contains(., %[1]q) or @aria-label=%[1]q][1]`, text)
+	at := fmt.Sprintf(`(//dialog//button | //*[self::button or self::a or self::summary[.=%[1]q]][not(//dialog)])[contains(., %[1]q) or @aria-label=%[1]q][1]`, text)
 	if err := p.do(chromedp.Click(at)); err != nil {
 		shown, readErr := p.Text()
 		return fmt.Errorf("click %q: %w; the page shows\n%s", text, errors.Join(err, readErr), shown)
