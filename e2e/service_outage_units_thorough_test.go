@@ -40,8 +40,8 @@ func TestOutage_OtherUnits(t *testing.T) {
 
 	l.step("a drop-in resets the conditions", func(t *testing.T, l tillLab) {
 		l.on(n1, addFile(ownDropIn, "[Unit]", "ConditionHost=")+"; systemctl daemon-reload")
-		_, out := l.ship(lab.TillRelease{}, 6, shipNow)
-		wantWords(t, out, ownDropIn+" resets the conditions of till.service")
+		_, file := l.release(lab.TillRelease{})
+		wantWords(t, l.failsChecks("system upgrade "+file+shipNow), ownDropIn+" resets the conditions of till.service")
 		l.wantCount("till-stop", 0)
 		l.on(n1, "rm "+ownDropIn+"; systemctl daemon-reload")
 	})
