@@ -97,7 +97,8 @@ func (e *Executor) RunOnce(ctx context.Context, p ledger.Picture, leading bool) 
 	}
 	for _, service := range slices.Sorted(maps.Keys(due)) {
 		if c := due[service]; e.onceTasks[service] == nil {
-			e.onceTasks[service] = e.StartTask(ctx, p, p.OfService(c.Service), "", fmt.Sprint(c), func(ctx context.Context, t *Task) error { return t.runOnce(ctx, c) })
+			work := func(ctx context.Context, t *Task) error { return t.runOnce(ctx, c) }
+			e.onceTasks[service] = e.StartTask(ctx, p, p.OfService(c.Service), "", fmt.Sprint(c), work)
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(e.onceTasks)) {

@@ -52,7 +52,8 @@ func (e *Executor) NewTask(p ledger.Picture, up *model.Upgrade) *Task {
 }
 
 // StartTask runs work in the background, and wakes the main loop at its end.
-func (e *Executor) StartTask(ctx context.Context, p ledger.Picture, up *model.Upgrade, effect rollout.Effect, stage string, work Work) *Task {
+func (e *Executor) StartTask(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	effect rollout.Effect, stage string, work Work) *Task {
 	t := e.NewTask(p, up)
 	t.Effect, t.Stage = effect, stage
 	ctx, t.cancel = context.WithCancel(ctx)

@@ -71,5 +71,6 @@ func StartDraft(check func() (Draft, error), propose func(Draft) error) (id stri
 // HostsStart returns the command that starts a draft whose kind has the trait TakesHost.
 func (d Draft) HostsStart() fsm.HostsStart {
 	up := d.Upgrade
-	return fsm.HostsStart{Upgrade: *up, Beside: d.Beside, Note: FirstNote(d.Picture, d.Upgrade, up.Options, up.By) + AcceptedFindings(up.By, d.Findings)}
+	note := FirstNote(d.Picture, up, up.Options, up.By) + AcceptedFindings(up.By, d.Findings)
+	return fsm.HostsStart{Upgrade: *up, Beside: d.Beside, Note: note}
 }

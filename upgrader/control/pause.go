@@ -52,7 +52,9 @@ func (s *Service) Resume(ctx context.Context, by string) error {
 		return err
 	}
 	if up.Paused == nil {
-		return explainConflict(s.Propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.JobOf(up).ID, Rate: p.JobOf(up).Migration.Rate, Note: "resumed by " + by}), "resumed")
+		j := p.JobOf(up)
+		c := fsm.JobPace{ID: j.ID, Rate: j.Migration.Rate, Note: "resumed by " + by}
+		return explainConflict(s.Propose(ctx, fsm.OpJobPace, c), "resumed")
 	}
 	return explainConflict(s.Propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: up.ID, Note: "resumed by " + by}), "resumed")
 }

@@ -30,7 +30,8 @@ type estimates struct {
 }
 
 // tryMigrations has every voter estimate the staged migrations, since any of them may lead and run them.
-func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, within time.Duration) *estimates {
+func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	o model.Options, within time.Duration) *estimates {
 	e := &estimates{checker: c, upgrade: up, options: o, slowest: map[string]Estimate{}, why: map[string]string{}}
 	if up == nil || up.OfServices() || len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0 {
 		return e

@@ -29,7 +29,8 @@ const (
 
 // Obstacles returns the effective options and the findings for a start of the staged upgrade with request o.
 // It changes nothing.
-func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, up *model.Upgrade, o StartRequest, e Extent) (model.Options, []model.Finding, error) {
+func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	o StartRequest, e Extent) (model.Options, []model.Finding, error) {
 	options, found := CheckAgainstRecords(p, up, c.Cluster.Voters(), o)
 	if e != OnlyRecords && !InProgress(up) {
 		restart, err := Restarting(c.Records)

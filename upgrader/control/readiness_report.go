@@ -54,7 +54,8 @@ const (
 )
 
 // tryAll runs the trial runs, and builds the report from their results and the findings in found.
-func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, found []model.Finding) model.CheckReport {
+func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	o model.Options, found []model.Finding) model.CheckReport {
 	r := model.CheckReport{Findings: findingsOf("", found), Members: []model.CheckMember{}}
 	if up != nil {
 		r.Version, r.Archive = up.Archive.Version, "sha256:"+up.Archive.Digest
@@ -98,7 +99,8 @@ func findingsOf(member string, found []model.Finding) []model.Finding {
 }
 
 // checkOne runs the trial run on one member, or notes why it is skipped.
-func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, up *model.Upgrade, o model.Options, m model.Member, row *model.CheckMember) {
+func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	o model.Options, m model.Member, row *model.CheckMember) {
 	switch {
 	case slices.Contains(o.Exclude, m.ID):
 		row.Note = "left out by the operator"

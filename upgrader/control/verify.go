@@ -55,8 +55,8 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if up := p.OrRelease(p.Default()); up != nil && up.Status() == "working" && !spec.Baking(up) {
 		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.Hint(up))
 	}
-	own := p
-	own.Runs = lists.Without(p.Runs, func(up *model.Upgrade) bool { return up != p.Own() })
+	own := p // a failure in another run says nothing about Theseus
+	own.Runs = lists.Without(p.Runs, func(up *model.Upgrade) bool { return !kind.Of(up).MovesCluster })
 	// A service's run is left out, but its halted outage explains the instances that are held.
 	own.ServiceData.Outages = slices.DeleteFunc(p.Outages(), func(o model.Outage) bool { return !o.Halted })
 	on := newVerification(v, own)

@@ -58,7 +58,8 @@ func (p *Canary) Prove(ctx context.Context, on ledger.Picture, up *model.Upgrade
 	return p.Propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: up.ID, Note: note, Proof: proof})
 }
 
-func (p *Canary) prove(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (proof model.Proof, note string, err error) {
+func (p *Canary) prove(ctx context.Context, on ledger.Picture, up *model.Upgrade,
+	member string) (proof model.Proof, note string, err error) {
 	name := on.Members[member].Name
 	var found, back []string
 	var wrote, summary string
@@ -87,7 +88,8 @@ func (p *Canary) prove(ctx context.Context, on ledger.Picture, up *model.Upgrade
 
 // Works tests an upgraded member: it writes through that member, reads through another one, and compares the
 // API response types of the two versions. It returns the failures, and a summary of the tests.
-func (p *Canary) Works(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (findings []string, summary string, err error) {
+func (p *Canary) Works(ctx context.Context, on ledger.Picture, up *model.Upgrade,
+	member string) (findings []string, summary string, err error) {
 	var changed []string
 	var compared bool
 	var shapes errgroup.Group

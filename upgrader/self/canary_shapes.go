@@ -25,7 +25,8 @@ func (p *Canary) answerShapes(ctx context.Context, _ json.RawMessage) (any, erro
 
 // compareShapes returns findings for the API fields of the previous version that member lacks or returns with
 // another type. New fields are fine. compared is false if no member runs the previous version.
-func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, up *model.Upgrade, member string) (findings []string, compared bool, err error) {
+func (p *Canary) compareShapes(ctx context.Context, on ledger.Picture, up *model.Upgrade,
+	member string) (findings []string, compared bool, err error) {
 	older := p.older(on, up, member)
 	if p.Shapes == nil || older == "" {
 		return nil, false, nil

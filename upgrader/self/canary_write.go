@@ -54,7 +54,8 @@ func (p *Canary) writeThrough(ctx context.Context, on ledger.Picture, up *model.
 }
 
 // readElsewhere reads through the other member that answers first, or through the canary if it is alone.
-func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, up *model.Upgrade, canary string) (reader string, c model.Canary, err error) {
+func (p *Canary) readElsewhere(ctx context.Context, on ledger.Picture, up *model.Upgrade,
+	canary string) (reader string, c model.Canary, err error) {
 	type answer struct {
 		from string
 		read model.Canary

@@ -173,7 +173,8 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 	if up := p.OwnOrRelease(); up != nil && up.ID == c.Upgrade && attemptsExhausted(up.Member(c.Member)) {
 		return nil, model.Problemf(model.Conflict, "%s could not be upgraded in %d attempts: replace its binary by hand", name, rollout.Attempts)
 	}
-	if up := p.Default(); !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // a service upgrade has replaced the theseusd release as the current record, so make the release current again; a conflict is reported below
+	// If the run of a service hides the release, make that current again. A conflict is reported below.
+	if up := p.Default(); !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil {
 		if err := ledger.IgnoreConflict(r.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
 			return nil, err
 		}

@@ -68,7 +68,8 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture, run *model.Upgr
 }
 
 // askPlans fills in each row's work and ranks. It returns the whole answers by member, and a finding for each missing one.
-func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, up *model.Upgrade, rows []model.Progress) (map[string]*hostPlan, []model.Finding) {
+func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, up *model.Upgrade,
+	rows []model.Progress) (map[string]*hostPlan, []model.Finding) {
 	errs := make([]error, len(rows))
 	plans := map[string]*hostPlan{}
 	var wg sync.WaitGroup
