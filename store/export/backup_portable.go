@@ -22,6 +22,7 @@ const newerFields = "fields of a later release: "
 func atLevel12(u model.Upgrade) model.Upgrade {
 	u.StartedBy, u.Result, u.Kept = "", nil, nil
 	u.Archive.Confirmed, u.Outage, u.Events = nil, nil, nil
+	u.Stood, u.Standing = 0, false
 	u.Members = slices.Clone(u.Members)
 	for i := range u.Members {
 		u.Members[i].Host = nil
