@@ -155,7 +155,7 @@ var mayNameKinds = []string{
 	// A rig of tests.
 	"upgrader/agent/rig/",
 	// Fields of the API.
-	"upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go", "upgrader/report/choices.go",
+	"upgrader/report/tracking.go", "upgrader/report/runs.go", "upgrader/report/history.go",
 }
 
 func TestKinds_NamedOnlyByWiring(t *testing.T) {

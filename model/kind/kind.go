@@ -77,6 +77,17 @@ func StoresPackage(a model.Archive) bool {
 // Dispatched reports whether each host of a run begins as soon as its groups allow; see model/spec/dispatch.go. up may be nil.
 func Dispatched(up *model.Upgrade) bool { return Of(up).TakesHost && up.Options.Beside() }
 
+// TakesBack returns the ID of the run whose change the current turn of up reverts, or "". up must have a turn.
+func TakesBack(up *model.Upgrade) string {
+	switch {
+	case up.Turn.Back:
+		return up.ID
+	case up.Archive.Hosts != nil:
+		return up.Archive.Hosts.UndoOf
+	}
+	return ""
+}
+
 // Noun returns the word for a run in lists: its variant, or the ID of its kind.
 func Noun(up *model.Upgrade) string { return cmp.Or(Of(up).Variant(up.Archive), Of(up).ID) }
 

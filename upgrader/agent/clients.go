@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent/local"
@@ -50,7 +51,7 @@ func (t *Turn) expectClients(ctx context.Context) error {
 func (t *Turn) expectClientsOf(ctx context.Context, service string) error {
 	repairs := slices.Contains(t.Options.Ignore, model.IgnoreUnhealthy) || t.Upgrade.Turn.Back
 	return t.Await(ctx, t.clientWait(), "the client checks of "+service, func() (final bool, err error) {
-		blind, err := t.Monitor.ExpectClients(ctx, service, t.Upgrade.ID, t.takesBack())
+		blind, err := t.Monitor.ExpectClients(ctx, service, t.Upgrade.ID, kind.TakesBack(t.Upgrade))
 		switch {
 		case err != nil || blind.Why == "":
 			return true, step.FinalIfRefused(err)
@@ -61,17 +62,6 @@ func (t *Turn) expectClientsOf(ctx context.Context, service string) error {
 		}
 		return true, t.warn(ctx, "only its probe judges "+service+", because no client check could run: "+blind.Why)
 	})
-}
-
-// takesBack returns the ID of the run whose change this turn reverts, or "".
-func (t *Turn) takesBack() string {
-	switch up := t.Upgrade; {
-	case up.Turn.Back:
-		return up.ID
-	case up.Archive.Hosts != nil:
-		return up.Archive.Hosts.UndoOf
-	}
-	return ""
 }
 
 func (o *Outage) clientWait() time.Duration {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -15,7 +16,7 @@ import (
 // replaceable reports whether the next package of the same name needs no unstaging of up first: it is a service's upgrade that
 // has failed or was rolled back, and nothing of it is left on a host or still at work.
 func replaceable(p ledger.Picture, up *model.Upgrade) bool {
-	if !up.OfServices() || up.Archive.Restart || up.Phase != model.PhaseFailed {
+	if !up.OfServices() || !kind.Of(up).HasPackage || up.Phase != model.PhaseFailed {
 		return false
 	}
 	reverting := slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Step == model.StepReverting })
