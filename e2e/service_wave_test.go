@@ -63,7 +63,8 @@ func TestService_Waves(t *testing.T) {
 		}))
 	}
 
-	check(t, c.Staged(ctx, n1, must[string](t)(webService.Build(ctx, c, "1.0.1"))))
+	file := must[string](t)(webService.Build(ctx, c, "1.0.1"))
+	check(t, c.Staged(ctx, n1, file))
 	prints(t, c, "system upgrade plan", "one first, then waves of up to 3")
 	refused(t, steer(t, c, "check", `{"maxUnavailable":"0%"}`), http.StatusBadRequest, "1% to 100%")
 	if _, err := c.CLI(ctx, n1, "system", "upgrade", "start", "--max-unavailable", "4"); err == nil || !strings.Contains(err.Error(), "allows 3 of 5 hosts") {
@@ -92,14 +93,14 @@ func TestService_Waves(t *testing.T) {
 	// A host that adopts the service later gets the same package.
 	late := c.Members[4]
 	must[string](t)(c.CLI(ctx, late, "service", "release", "web", "--root", late.Root()))
-	must[string](t)(c.CLI(ctx, late, "service", "adopt", n1.Dir+"/1.0.1.zip", "--root", late.Root(), "--yes"))
-	digest := sha256.Sum256(must[[]byte](t)(os.ReadFile(n1.Dir + "/1.0.1.zip")))
+	must[string](t)(c.CLI(ctx, late, "service", "adopt", file, "--root", late.Root(), "--yes"))
+	digest := sha256.Sum256(must[[]byte](t)(os.ReadFile(file)))
 	check(t, lab.Until(ctx, "the package to be due again, so that its upload does not count as received", func() (bool, error) {
 		a, err := c.Do(ctx, n1, lab.Request{Method: "GET", Path: fmt.Sprintf("/api/v3/system/upgrade/stage?sha256=%x", digest)})
 		return a.Status == http.StatusNotFound, err
 	}))
 	statusWhen(t, c, n1, "the late host's name", func(s lab.Status) bool { return s.Final == "every host but n5 runs web 1.0.1" })
-	must[string](t)(c.CLI(ctx, n1, "system", "upgrade", n1.Dir+"/1.0.1.zip", "--probation", "0s", "--soak", "0"))
+	must[string](t)(c.CLI(ctx, n1, "system", "upgrade", file, "--probation", "0s", "--soak", "0"))
 	if got := claims(followed(t, c)); !slices.Equal(got, []string{"n5"}) {
 		t.Errorf("the repeated package went to %q", got)
 	}
