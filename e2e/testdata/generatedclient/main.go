@@ -31,7 +31,7 @@ func main() {
 	if r := must(client.StageUpgradeWithBodyWithResponse(ctx, nil, "application/octet-stream", file)); r.JSON201 == nil || *r.JSON201.Path != image {
 		log.Fatalf("stage: %s %s", r.Status(), r.Body)
 	}
-	if r := must(client.CheckUpgradeWithResponse(ctx, options)); r.JSON200 == nil || !*r.JSON200.Ok {
+	if r := must(client.CheckUpgradeWithResponse(ctx, nil, options)); r.JSON200 == nil || !*r.JSON200.Ok {
 		log.Fatalf("check: %s %s", r.Status(), r.Body)
 	}
 	if r := must(client.StartUpgradeWithResponse(ctx, nil, options)); r.JSON202 == nil {
