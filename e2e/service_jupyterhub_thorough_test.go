@@ -17,7 +17,7 @@ import (
 const hubRelease = `cp -a "$1" "$2"; cd "$2"; rm -r share include conda-meta
 sed -i '1c #!/usr/bin/env python3' bin/alembic
 bin/python3 -m compileall -q -f --invalidation-mode checked-hash -x '/tests?/' lib/python3.11
-cp "$RESTORE" restore`
+cp "$RESTORE" "$RESTORE-obstacles.sql" .`
 
 const hubHost = `useradd --system hub
 systemctl start postgresql
