@@ -115,7 +115,9 @@ func (r *Repository) Rebuild(ctx context.Context, name, suffix, change string) e
 		return err
 	}
 	defer os.RemoveAll(dir)
-	script := `dpkg-deb -R $(ls "$0"/base/"$3"_*.deb "$0"/newest/"$3"_*.deb 2>/dev/null) tree; cd tree; sed -i "/^Version:/s/$/+$1/" DEBIAN/control; rm DEBIAN/md5sums
+	// A package is in both directories if another one depends on it.
+	script := `dpkg-deb -R $(ls "$0"/base/"$3"_*.deb "$0"/newest/"$3"_*.deb 2>/dev/null | tail -n 1) tree; cd tree
+		sed -i "/^Version:/s/$/+$1/" DEBIAN/control; rm DEBIAN/md5sums
 		` + change + `; dpkg-deb -Znone --build . "$2"`
 	file := filepath.Join(dir, name+"_"+suffix+".deb")
 	if _, err := Output(ctx, dir, nil, "sh", "-ec", script, filepath.Join(r.dir, "../debs"), suffix, file, name); err != nil {
