@@ -90,10 +90,11 @@ func hold(ctx context.Context, s records.Service, v *records.View, origin string
 		v.Origin = origin
 	}
 	v.Stray = origin == ""
-	if !v.Stopped && !s.DataHold().Has("*") && order.Step != host.StepRecall {
+	isFirstStep := !v.Stopped && !s.DataHold().Has("*") && order.Step != host.StepRecall
+	refusal := noteUnits(ctx, s, v, order)
+	if refusal != nil && isFirstStep {
 		v.Companions = nil // those of an earlier switch, which the start after a refusal must not revive
 	}
-	refusal := noteUnits(ctx, s, v, order)
 	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
 		return fmt.Errorf("record the hold of %s: %w", s.Name, err)
 	}

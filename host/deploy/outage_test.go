@@ -244,6 +244,20 @@ func TestOutage_ComesBackAsItWas(t *testing.T) {
 	})
 }
 
+// The new version has died after its start, and has taken its worker down.
+func TestOutage_RetryStartsWhatWentDown(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		hosttest.FakeAdoption(h)
+		h.Unit("worker.service", hosttest.ExecStart(hosttest.Program, "work"))
+		h.Unit(hosttest.AppUnit, fakehost.Props{"RequiredBy": []string{"worker.service"}})
+		succeed(h, host.StepHold, host.StepStop, host.StepStart)
+		h.Unit(hosttest.AppUnit, fakehost.Inactive)
+		h.Unit("worker.service", fakehost.Inactive)
+		succeed(h, host.StepHold, host.StepStop, host.StepStart)
+		fakehost.Equal(h, active(h, "worker.service"), true)
+	})
+}
+
 // The companions of an earlier switch were not stopped by an outage that is refused.
 func TestOutage_RefusedHoldStartsNothing(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
