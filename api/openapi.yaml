@@ -791,6 +791,7 @@ components:
         Done: {type: integer, description: how many of its hosts have nothing left to do}
         By: {type: string, description: who has staged it}
         NeedsOperator: {type: boolean, description: the param needs-operator of a run that is on record}
+        Services: {type: array, items: {type: string}, description: the services that it upgrades or restarts}
         StartedBy: {type: string, description: who has started its last try; omitted for a run from before release 1.8}
         OrderedBy: {type: string, description: "StartedBy and By in one text, for display"}
         TakenBack: {$ref: "#/components/schemas/TakenBack"}

@@ -22,7 +22,7 @@ func membershipFrozen(v *fsm.View) error {
 	runs, err := v.Runs()
 	i := slices.IndexFunc(runs, func(u *model.Upgrade) bool {
 		if fsm.Keyed(r.Level, u) { // it may wait for days, and needs no particular members between its turns
-			return u.Turn != nil
+			return u.Turn != nil || u.Outage.Active()
 		}
 		return u.Status() == "working"
 	})

@@ -205,6 +205,9 @@ func (o *Outage) Instance(member, service string) *OutageInstance {
 	return &o.Instances[i]
 }
 
+// OptionNoOutage in Options.More is "true" if an upgrade that would stop its service is refused. From protocol level 13 on.
+const OptionNoOutage = "noOutage"
+
 // FindingOutage names the announcement of an outage, and the obstacles to one.
 const FindingOutage = "outage"
 

@@ -17,6 +17,8 @@ type Run struct {
 	Starts  int     // more than 1 if it was repeated
 	Started string  `json:",omitempty"` // RFC 3339
 	Ended   string  `json:",omitempty"`
+	// Services names the services that it upgrades or restarts.
+	Services []string `json:",omitempty"`
 	// StartedBy is who has started its last try. A run from before release 1.8 has no record of that.
 	StartedBy string `json:",omitempty"`
 	// OrderedBy has StartedBy and By in one text, for display.

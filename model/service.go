@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -41,6 +42,14 @@ type ServiceBuild struct {
 
 // OfServices reports whether the package holds services rather than theseusd.
 func (a Archive) OfServices() bool { return len(a.Services) > 0 }
+
+// SharesName reports whether two archives of services count as one name: they have the same, or a service in common.
+func (a Archive) SharesName(b Archive) bool {
+	if !a.OfServices() || !b.OfServices() {
+		return false
+	}
+	return a.Service == b.Service || slices.ContainsFunc(a.Services, func(s ServiceBuild) bool { return b.Build(s.Name) != nil })
+}
 
 // Build returns the package's build of a service, or nil.
 func (a Archive) Build(service string) *ServiceBuild {

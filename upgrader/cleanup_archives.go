@@ -37,9 +37,9 @@ func restarting(up *model.Upgrade) bool {
 	return up != nil && (up.Turn != nil || slices.Contains([]model.Phase{model.PhaseRolling, model.PhaseVerifying, model.PhaseReverting}, up.Phase))
 }
 
-// migrating reports whether a data migration is in progress.
+// migrating reports whether a data migration is in progress, other than that of a separate upgrade.
 func migrating(p ledger.Picture) bool {
-	j := p.JobOf(p.OrRelease(p.Default()))
+	j := p.JobOf(p.OrRelease(p.Staged()))
 	return j != nil && j.State != model.JobFailed && j.Migration.Phase != model.Task
 }
 

@@ -101,11 +101,14 @@ func (c *ChunkCodec) indexBase() (x *baseIndex, err error) {
 	digest, size := "", int64(0)
 	err = c.store.View(func(v *fsm.View) error {
 		next, errNext := v.Staging()
-		previous, errPrevious := v.Upgrade()
-		if next != nil && previous != nil && kind.Of(previous).HasPackage && previous.Archive.Service == next.Archive.Service {
-			digest, size = previous.Archive.Digest, previous.Archive.Size
+		runs, errRuns := v.Brief().Runs()
+		for _, previous := range runs {
+			if next != nil && kind.Of(previous).HasPackage && previous.Archive.Service == next.Archive.Service {
+				digest, size = previous.Archive.Digest, previous.Archive.Size
+				break
+			}
 		}
-		return errors.Join(errNext, errPrevious)
+		return errors.Join(errNext, errRuns)
 	})
 	if err != nil || digest == "" {
 		return nil, err

@@ -31,6 +31,9 @@ var ServiceUpgrade = spec.Kind{
 	},
 }
 
+// Ships reports whether an archive is a package of services.
+func Ships(a model.Archive) bool { return OfArchive(a) == &ServiceUpgrade }
+
 // ServiceAnswers are those of an upgrade of services. A restart shares most of them.
 type ServiceAnswers struct{ spec.Basic }
 

@@ -26,6 +26,11 @@ func (g Group) Has(service string) bool {
 	return slices.ContainsFunc(g.Hosts, func(id string) bool { return slices.Contains(g.Services[id], service) })
 }
 
+// hasServiceOf reports whether a host counts in the group with a service of a run.
+func (g Group) hasServiceOf(up *model.Upgrade, host string) bool {
+	return slices.ContainsFunc(g.Services[host], func(service string) bool { return up.Archive.Build(service) != nil })
+}
+
 // Among returns those of a host's instances that count in the group.
 func (g Group) Among(host string, instances []model.Instance) []model.Instance {
 	return lists.Without(instances, func(in model.Instance) bool { return !slices.Contains(g.Services[host], in.Service) })

@@ -75,6 +75,11 @@ type Estate struct {
 	Level11 bool
 	// Level12 treats an upgrade whose earlier turns were all reverted like a new one; see BeforeFirstTurn.
 	Level12 bool
+	// Level13 gives each package of services an upgrade of its own; see separate.go. Unlike the others, it makes the rule less strict.
+	Level13  bool
+	Attempts []model.Attempt // the open attempts at migrations of services
+	// Claims holds the leases that other runs have waited for longer than the one that is judged. Only the leader knows them.
+	Claims []Lease
 }
 
 // Leases returns the leases that are held.
@@ -106,11 +111,17 @@ func (e Estate) Of(host string) (Lease, bool) {
 	return Lease{}, false
 }
 
-// BarsAttempt reports whether a host is out of service for other work than the outage that a migration's job belongs to.
+// BarsAttempt reports whether other work than the outage that a migration's job belongs to keeps it off a host.
 func (e Estate) BarsAttempt(host string, j model.Job) bool {
-	l, out := e.Of(host)
-	ownOutage := l.Run != nil && l.Run.ID == j.Migration.Upgrade && l.Run.Outage.Active()
-	return out && !ownOutage
+	return slices.ContainsFunc(e.Leases(), func(l Lease) bool {
+		switch {
+		case l.Run != nil && l.Run.ID == j.Migration.Upgrade:
+			return l.Host == host && !l.Run.Outage.Active()
+		case e.IsSeparate(l.Run):
+			return e.LinkedTo(l.Run, j.OfService().Service, j.Migration.Upgrade)
+		}
+		return l.Host == host
+	})
 }
 
 // Disturbed reports whether a host or another of its clusters is out, so that bad health there proves nothing.

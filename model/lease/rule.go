@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ type Hold struct {
 	Why string
 	// Passing is set if the cause is the work of a run, which has deadlines of its own.
 	Passing bool
+	// Queued is set if that work is a turn, open or claimed. The owner then has a place in the line for the host.
+	Queued bool
 }
 
 // Rule judges the requests of one owner at one moment.
@@ -45,6 +48,16 @@ type absence struct {
 	host   string
 	leased bool
 	probed bool // in a group of services, only their health counts
+	// only is set if a turn stops just the services of this run, and so counts only in their groups.
+	only *model.Upgrade
+}
+
+// countsIn reports whether the host counts against a group's budget, whatever its health.
+func (a absence) countsIn(g Group) bool {
+	if a.only != nil {
+		return g.hasServiceOf(a.only, a.host)
+	}
+	return !a.probed || len(g.Services[a.host]) == 0
 }
 
 // Rule returns the rule for the owner of a lease, whose Host does not matter.
@@ -78,7 +91,7 @@ func (r Rule) inWaves() bool { return kind.Of(r.owner.Run).HasPasses }
 func (r Rule) absences() map[string]absence {
 	all := map[string]absence{}
 	for _, up := range r.estate.Runs {
-		if up.Completed || r.inWaves() && up.ID == r.owner.Run.ID {
+		if up.Completed || r.inWaves() && up.ID == r.owner.Run.ID || r.estate.IsSeparate(up) { // of the last, only the health counts
 			continue
 		}
 		for _, row := range up.Members {
@@ -98,9 +111,14 @@ func (r Rule) absences() map[string]absence {
 		delete(all, id)
 	}
 	for _, l := range r.leases {
-		if !r.inWaves() || !l.SameOwner(r.owner) {
-			all[l.Host] = absence{host: l.Host, leased: true, Hold: r.heldBy(l)}
+		if r.inWaves() && l.SameOwner(r.owner) {
+			continue
 		}
+		out := absence{host: l.Host, leased: true, Hold: r.heldBy(l)}
+		if _, isOutAnyway := all[l.Host]; r.estate.IsSeparate(l.Run) && !isOutAnyway {
+			out.only = l.Run
+		}
+		all[l.Host] = out
 	}
 	return all
 }
@@ -118,7 +136,7 @@ func (r Rule) count(g Group, absent map[string]absence) *tally {
 		t.Budget = 1
 	}
 	for _, id := range g.Hosts {
-		if a, out := absent[id]; out && !(a.probed && len(g.Services[id]) > 0) {
+		if a, out := absent[id]; out && a.countsIn(g) {
 			t.out = append(t.out, a)
 		} else if sick := r.unhealthy(id, g); len(sick) > 0 && !slices.Contains(r.owner.options().Exclude, id) {
 			t.out = append(t.out, absence{host: id, Hold: Hold{Why: sick[0] + " is not healthy on " + r.name(id)}})
@@ -143,13 +161,15 @@ func (r Rule) costsNothing(id string, g Group) bool {
 func (r Rule) name(id string) string { return r.estate.Members[id].Name }
 
 func (r Rule) heldBy(l Lease) Hold {
-	return Hold{Why: r.estate.Describe(l), Passing: l.Maintenance == nil}
+	return Hold{Why: r.estate.Describe(l), Passing: l.Maintenance == nil, Queued: l.Maintenance == nil}
 }
 
 // Hold returns why a host may not get a lease. stopsMember is set if its theseusd is known to stop.
 func (r Rule) Hold(host string, stopsMember bool) Hold {
+	wanted := r.owner
+	wanted.Host = host
 	for _, l := range r.leases {
-		if !l.SameOwner(r.owner) && (l.Host == host || l.ofTheseus() || !r.owner.Beside()) {
+		if !l.SameOwner(r.owner) && r.estate.excludes(l, wanted) {
 			return r.heldBy(l)
 		}
 	}
@@ -158,12 +178,56 @@ func (r Rule) Hold(host string, stopsMember bool) Hold {
 			return Hold{Why: Title(up) + " is not completed: see `theseus run why " + target.Short(up.ID) + "`", Passing: true}
 		}
 	}
-	return r.GroupHold(host, stopsMember)
+	return cmp.Or(r.attemptHold(host), r.GroupHold(host, stopsMember), r.claimHold(wanted))
+}
+
+// excludes reports whether a lease keeps another from being granted, whatever their groups can spare.
+func (e Estate) excludes(held, wanted Lease) bool {
+	bothSeparate := e.IsSeparate(held.Run) && e.IsSeparate(wanted.Run)
+	switch {
+	case held.Host == wanted.Host, held.ofTheseus():
+		return true
+	case wanted.Beside():
+		return bothSeparate && e.Linked(held.Run, wanted.Run)
+	}
+	return !e.Independent(held, wanted.Run) || held.Run.Outage.Active()
+}
+
+// attemptHold keeps a run that may reboot a host away from a migration there.
+func (r Rule) attemptHold(host string) Hold {
+	if !r.estate.Level13 || !kind.Of(r.owner.Run).TakesHost || !r.owner.mayStopMember() {
+		return Hold{}
+	}
+	for _, a := range r.estate.Attempts {
+		if a.Member == host {
+			return Hold{Why: fmt.Sprintf("%s runs the migration %s of %s", r.name(host), a.Name, a.Service), Passing: true}
+		}
+	}
+	return Hold{}
+}
+
+// claimHold refuses a lease that would keep an earlier waiter waiting. Runs other than separate upgrades have no order among
+// themselves, because their starts are refused while they would compete.
+func (r Rule) claimHold(wanted Lease) Hold {
+	e := r.estate
+	for _, c := range e.Claims {
+		if !e.IsSeparate(c.Run) && !e.IsSeparate(wanted.Run) {
+			continue
+		}
+		sharesGroup := e.IsSeparate(c.Run) && e.Interrupts(wanted, c.Run) || e.IsSeparate(wanted.Run) && e.Interrupts(c, wanted.Run)
+		if e.excludes(wanted, c) || sharesGroup {
+			return Hold{Why: Title(c.Run) + " is ahead of it in the line", Passing: true, Queued: true}
+		}
+	}
+	return Hold{}
 }
 
 // yieldsTo reports whether the owner respects the reservations of a run. A maintenance may be the repair of a run, and
 // work on theseusd stops no service.
 func (r Rule) yieldsTo(up *model.Upgrade) bool {
+	if r.estate.IsSeparate(up) || r.estate.IsSeparate(r.owner.Run) {
+		return r.separateYieldsTo(up)
+	}
 	if r.owner.Maintenance != nil {
 		return Soaks(up)
 	}
@@ -177,6 +241,9 @@ func (r Rule) yieldsTo(up *model.Upgrade) bool {
 // GroupHold is the part of Hold that a host checks again under its lease: the budgets of its groups.
 func (r Rule) GroupHold(host string, stopsMember bool) Hold {
 	for _, t := range r.groups[host] {
+		if r.estate.IsSeparate(r.owner.Run) && !t.hasServiceOf(r.owner.Run, host) {
+			continue
+		}
 		others := 0
 		for _, a := range t.out {
 			if a.host == host || !a.leased && r.costsNothing(host, t.Group) {

@@ -18,6 +18,7 @@ var (
 	notHosts = Kinds{"upgrades and restarts", []string{SelfUpgrade, ServiceUpgrade, "service-restart"}}
 	notSelf  = Kinds{"services and hosts", []string{ServiceUpgrade, "service-restart", Patch, "undo", "reboot"}}
 	hosts    = Kinds{"patches and reboots", []string{Patch, "undo", "reboot"}}
+	shipping = Kinds{"upgrades of services", []string{ServiceUpgrade}}
 	patches  = Kinds{"patches", []string{Patch}}
 )
 
@@ -98,6 +99,8 @@ var Table = []Option{
 	{Name: "stall", Flag: "stall", Type: Duration, Default: model.DefaultStall, Least: time.Second, Most: week,
 		Level: 5, Kinds: upgrades, Group: migrating,
 		Help: "how long a migration may block other writes without progress, before it is paused"},
+	{Name: model.OptionNoOutage, Flag: "no-outage", Type: Switch, Level: 13, Kinds: shipping, Group: migrating,
+		Help: "refuse a release that would stop its service, for an offline migration or because it has one instance"},
 	{Name: "backup", Flag: "no-backup", Type: Waiver, Kinds: upgrades, Group: migrating,
 		Help: "skip the automatic backup before a minor or major upgrade, or a migration"},
 

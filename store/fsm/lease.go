@@ -72,6 +72,16 @@ func (v *View) estate() (e lease.Estate, err error) {
 	if e.Maintenances, err = v.Maintenances(); err != nil {
 		return e, err
 	}
+	recorded, err := v.Recorded("")
+	if err != nil {
+		return e, err
+	}
+	e.Level13 = recorded.Level >= WayBackLevel
+	data, err := v.ServiceData()
+	if err != nil {
+		return e, err
+	}
+	e.Attempts = data.Attempts
 	e.Restarting, err = v.Restarting()
 	return e, err
 }

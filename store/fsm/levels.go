@@ -92,6 +92,8 @@ type behaviour struct {
 	observesOutages  bool // see model.Outage.Observed and model.DataPoint
 	confirmsAttempts bool // see model.MigrationTarget.Ran
 	keepsResults     bool // see model.RunResult and model.LeftDown
+
+	separatesServices bool // see separate.go
 }
 
 func behaviourAt(level int) behaviour {
@@ -123,6 +125,8 @@ func behaviourAt(level int) behaviour {
 		observesOutages:  level >= WayBackLevel,
 		confirmsAttempts: level >= WayBackLevel,
 		keepsResults:     level >= WayBackLevel,
+
+		separatesServices: level >= WayBackLevel,
 	}
 }
 

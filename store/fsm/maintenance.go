@@ -114,12 +114,12 @@ func maintenanceBars(e entry) bool {
 
 // BarsMaintenance reports whether run u prevents a maintenance. It returns true if the run has taken a host
 // out of service or is about to, or if the run would mistake the restart of an instance for a failure of the
-// new version. u may be nil.
-func BarsMaintenance(u *model.Upgrade) bool {
+// new version, which a separate upgrade does not. u may be nil.
+func BarsMaintenance(estate lease.Estate, u *model.Upgrade) bool {
 	if u == nil {
 		return false
 	}
-	return u.Turn != nil || u.Status() == "working" && u.Paused == nil || lease.Soaks(u)
+	return u.Turn != nil || u.Status() == "working" && u.Paused == nil || lease.Soaks(u) && !estate.IsSeparate(u)
 }
 
 func enterMaintenance(e entry, c MaintenanceEnter) error {
@@ -132,7 +132,7 @@ func enterMaintenance(e entry, c MaintenanceEnter) error {
 		return err
 	}
 	for _, u := range estate.Runs {
-		if BarsMaintenance(u) && !m.Beside && !slices.Contains(c.Beside, u.ID) {
+		if BarsMaintenance(estate, u) && !m.Beside && !slices.Contains(c.Beside, u.ID) {
 			return ErrConflict
 		}
 	}

@@ -226,11 +226,11 @@ func dismissForUndo(e entry, u *model.Upgrade) error {
 }
 
 func reportOutage(e entry, c OutageReport) error {
-	u, staged, err := NewView(e.tx).Brief().stagedRun()
+	u, err := withOutage(e, func(u *model.Upgrade) bool { return u.Outage.Package == c.Package })
 	if err != nil {
 		return err
 	}
-	if !staged || u.Outage == nil || u.Outage.Package != c.Package {
+	if u == nil {
 		return reportLeftOutage(e, c)
 	}
 	return changeUpgradeOf(e, u.ID, c.Member, c.Note, func(u *model.Upgrade) error {

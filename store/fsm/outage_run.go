@@ -124,28 +124,36 @@ func settleOutages(e entry) error {
 	if err != nil {
 		return err
 	}
-	u, staged, err := v.stagedRun()
+	runs, err := v.Runs()
 	if err != nil {
 		return err
 	}
-	halted := staged && u.Outage.Converted() && u.Outage.Halted && !u.Outage.Outdated
-	if !halted && len(d.Outages) == 0 {
+	halted := slices.DeleteFunc(runs, func(u *model.Upgrade) bool {
+		return !u.Outage.Converted() || !u.Outage.Halted || u.Outage.Outdated
+	})
+	if len(halted) == 0 && len(d.Outages) == 0 {
 		return nil
 	}
 	estate, err := v.estate()
 	if err != nil {
 		return err
 	}
-	if err := settleLeftOutages(e, estate.Members); err != nil || !halted {
+	if err := settleLeftOutages(e, estate.Members); err != nil {
 		return err
 	}
-	if onOld, _ := outage.Serving(u.Outage, estate.Members); !onOld {
-		return nil
+	for _, u := range halted {
+		if onOld, _ := outage.Serving(u.Outage, estate.Members); !onOld {
+			continue
+		}
+		err := changeUpgrade(e, u.ID, "", func(u *model.Upgrade) error {
+			outdate(u.Outage)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
 	}
-	return changeUpgrade(e, u.ID, "", func(u *model.Upgrade) error {
-		outdate(u.Outage)
-		return nil
-	})
+	return nil
 }
 
 func settleLeftOutages(e entry, members map[string]model.Member) error {
@@ -227,8 +235,8 @@ func beginConversion(e entry, j model.Job, a model.Attempt) error {
 
 // changeOutageOf changes the outage that a job belongs to, if that is still active.
 func changeOutageOf(e entry, job string, change func(*model.Outage)) error {
-	u, staged, err := NewView(e.tx).Brief().stagedRun()
-	if err != nil || !staged || !u.Outage.Active() || u.Job != job {
+	u, err := withOutage(e, func(u *model.Upgrade) bool { return u.Outage.Active() && u.Job == job })
+	if err != nil || u == nil {
 		return err
 	}
 	return changeUpgrade(e, u.ID, "", func(u *model.Upgrade) error {

@@ -9,7 +9,7 @@ import (
 
 // A host may still be behind after a service upgrade has finished. When such an upgrade is unstaged, or the
 // next one is staged, it is parked: its record and package are kept. Once the host is back and no other package is
-// at work, the host's member makes the parked upgrade current again (recalls it) and takes a normal turn.
+// in its place, the host's member makes the parked upgrade current again (recalls it) and takes a normal turn.
 
 var keyParked = []byte("parked")
 
@@ -66,10 +66,22 @@ func park(e entry, u model.Upgrade) error {
 // recallUpgrade lets a lagging member catch up. It makes a parked upgrade the current one, or clears the
 // current one so that the member can follow the theseusd release.
 func recallUpgrade(e entry, c UpgradeMember) error {
-	if err := mayStage(e); err != nil {
+	v := NewView(e.tx)
+	parked, err := v.Parked()
+	if err != nil {
 		return err
 	}
-	v := NewView(e.tx)
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(parked, func(u model.Upgrade) bool { return u.ID == c.ID })
+	if i >= 0 && b.separatesServices {
+		return recallSeparate(e, parked[i], c)
+	}
+	if err := mayStage(e, model.Archive{}); err != nil {
+		return err
+	}
 	runs, err := barringLateMembers(e)
 	if err != nil {
 		return err
@@ -87,19 +99,11 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 		}
 		return vacate(e)
 	}
-	parked, err := v.Parked()
-	if err != nil {
-		return err
-	}
-	i := slices.IndexFunc(parked, func(u model.Upgrade) bool { return u.ID == c.ID })
 	if i < 0 {
 		return ErrConflict
 	}
 	u := parked[i]
-	if err := hostReturned(e, &u, c.Member); err != nil {
-		return err
-	}
-	if err := changeParked(e, func(all []model.Upgrade) []model.Upgrade { return slices.Delete(all, i, i+1) }); err != nil {
+	if err := unpark(e, &u, c.Member); err != nil {
 		return err
 	}
 	if err := vacate(e); err != nil {
@@ -108,5 +112,19 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 	if err := e.putStaged(u); err != nil {
 		return err
 	}
-	return changeUpgradeOf(e.about(model.LineStep), u.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })
+	return noteRecall(e, c)
+}
+
+// unpark takes an upgrade off the parked list, and queues a member in it.
+func unpark(e entry, u *model.Upgrade, member string) error {
+	if err := hostReturned(e, u, member); err != nil {
+		return err
+	}
+	return changeParked(e, func(all []model.Upgrade) []model.Upgrade {
+		return slices.DeleteFunc(all, func(old model.Upgrade) bool { return old.ID == u.ID })
+	})
+}
+
+func noteRecall(e entry, c UpgradeMember) error {
+	return changeUpgradeOf(e.about(model.LineStep), c.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })
 }

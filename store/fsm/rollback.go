@@ -60,8 +60,19 @@ func rollbackOps() map[Op]op {
 // reversible reports whether an upgrade can still be rolled back: not once it is completed,
 // unstaged or past its point of no return.
 func reversible(e entry, u *model.Upgrade) bool {
-	current, ok, err := NewView(e.tx).stagedRun()
-	return err == nil && ok && current.ID == u.ID && isNewest(e, u) && u.Runs > 0 && !u.Completed && u.NoReturn == nil && !u.Stop && u.Phase != model.PhaseReverting && u.Phase != model.PhaseStaged
+	begun := u.Runs > 0 && u.Phase != model.PhaseStaged
+	tooLate := u.Completed || u.NoReturn != nil || u.Stop || u.Phase == model.PhaseReverting
+	return hasPlace(e, u) && isNewest(e, u) && begun && !tooLate
+}
+
+// hasPlace reports whether a run is in the place of the staged package, or is a separate upgrade.
+func hasPlace(e entry, u *model.Upgrade) bool {
+	v := NewView(e.tx).Brief()
+	if r, err := v.Recorded(""); err == nil && Separate(r.Level, u.Archive) {
+		return true
+	}
+	staged, ok, err := v.stagedRun()
+	return err == nil && ok && staged.ID == u.ID
 }
 
 func askRollback(e entry, c UpgradeRollback) error {

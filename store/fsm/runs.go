@@ -13,7 +13,7 @@ import (
 )
 
 // The one run with a staged package is stored by putStaged. From EstateLevel on, patches, reboots and restarts of
-// services are keyed: they are stored by ID in bucketRuns, and several may be open.
+// services are keyed: they are stored by ID in bucketRuns, and several may be open. So are the upgrades of separate.go.
 
 // EstateLevel is the protocol level from which there are several runs, maintenances and schedules, with leases.
 const EstateLevel = 9
@@ -25,6 +25,9 @@ var keyRuns = []byte("runs") // the IDs of the keyed runs, oldest first
 
 // Keyed reports whether a run leaves the place of the staged package free. u may be nil.
 func Keyed(level int, u *model.Upgrade) bool {
+	if u != nil && Separate(level, u.Archive) {
+		return true
+	}
 	return level >= EstateLevel && !kind.Of(u).HasPackage && u.Runs > 0
 }
 
@@ -211,13 +214,18 @@ func mayAddRun(e entry, u *model.Upgrade, beside []string) (replaced []*model.Up
 		case Replaces(u, old):
 			replaced = append(replaced, old)
 		case Over(old):
+		case b.separatesServices && kind.Ships(old.Archive) && !u.Archive.SharesName(old.Archive):
 		case slices.Contains(beside, old.ID), u.Options.Beside() && !ShareHosts(u, old):
 			open++
 		default:
 			return nil, ErrConflict
 		}
 	}
-	if open >= RunLimit || e.has(keyStaging) && !u.Options.Beside() {
+	staging, err := isStagingRival(e, u.Archive)
+	if err != nil {
+		return nil, err
+	}
+	if open >= RunLimit || staging && !u.Options.Beside() {
 		return nil, ErrConflict
 	}
 	if b.estate && !validRunID(u.ID) {
@@ -266,7 +274,7 @@ func vacate(e entry) error {
 		return err
 	}
 	for _, u := range all {
-		if r.Level < EstateLevel || Over(u) {
+		if r.Level < EstateLevel || Over(u) && !staysOnRecord(r.Level, u) {
 			err = keepAsRelease(e, *u)
 		} else if Keyed(r.Level, u) {
 			err = noteUpgrade(e, UpgradeRef{ID: u.ID}) // moves a run that began at an earlier level

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 )
 
 // StageAnnounce announces the upload of a package.
@@ -44,15 +46,16 @@ func stageOps() map[Op]op {
 
 // announce starts a staging. There is only one at a time.
 func announce(e entry, c StageAnnounce) error {
-	if err := mayStage(e); err != nil {
+	if err := mayStage(e, c.Staging.Archive); err != nil {
 		return err
 	}
 	return e.put(bucketRecords, keyStaging, c.Staging)
 }
 
 // mayStage refuses a new upgrade until the previous one has finished, has no open turn and is completed.
-// Otherwise staging would silently make it impossible to roll back the previous upgrade.
-func mayStage(e entry) error {
+// Otherwise staging would silently make it impossible to roll back the previous upgrade. A separate package has a place of
+// its own, and may wait there beside a soak that its start will end.
+func mayStage(e entry, a model.Archive) error {
 	r, err := NewView(e.tx).Recorded("")
 	if err != nil {
 		return err
@@ -63,7 +66,11 @@ func mayStage(e entry) error {
 	all, err := NewView(e.tx).runsAndRelease()
 	for _, u := range all {
 		open := u.Phase != model.PhaseFinished || u.Turn != nil || behaviourAt(r.Level).stageNeedsCompletion && !u.Completed
-		if open && !Keyed(r.Level, u) {
+		inTheWay := !Keyed(r.Level, u)
+		if Separate(r.Level, a) {
+			inTheWay = Rivals(r.Level, a, u.Archive) && !service.Supersedable(u)
+		}
+		if open && inTheWay {
 			return ErrConflict
 		}
 	}
@@ -154,6 +161,12 @@ func commitStage(e entry, c StageCommit) error {
 	}
 	if err := takeOutage(e, &c.Upgrade); err != nil {
 		return err
+	}
+	if b.separatesServices && kind.Ships(c.Upgrade.Archive) {
+		if !validRunID(c.Upgrade.ID) {
+			return ErrInvalid
+		}
+		return addSeparate(e, c.Upgrade)
 	}
 	return e.putStaged(c.Upgrade)
 }

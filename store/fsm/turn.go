@@ -169,10 +169,19 @@ func mayRollBack(e entry, u *model.Upgrade) bool {
 	return !maintenanceBars(e) && !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
 }
 
-// isNewest reports whether u is the newest upgrade: no later one is staged or being staged.
+// isNewest reports whether u is the newest upgrade: no later one is staged or being staged in its place.
 func isNewest(e entry, u *model.Upgrade) bool {
-	runs, err := NewView(e.tx).Runs()
-	if err != nil || e.has(keyStaging) {
+	v := NewView(e.tx).Brief()
+	r, err := v.Recorded("")
+	if err != nil {
+		return false
+	}
+	keepsPlace := Separate(r.Level, u.Archive) && !u.Completed // until the next one starts
+	if replaced, err := isStagingRival(e, u.Archive); err != nil || replaced && !keepsPlace {
+		return false
+	}
+	runs, err := v.Runs()
+	if err != nil {
 		return false
 	}
 	if slices.ContainsFunc(runs, func(one *model.Upgrade) bool { return one.ID == u.ID }) {

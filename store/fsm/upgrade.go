@@ -96,6 +96,22 @@ func upgradeOps() map[Op]op {
 }
 
 func startUpgrade(e entry, c UpgradeStart) error {
+	notes, err := endEarlier(e, c)
+	if err != nil {
+		return err
+	}
+	if err := beginRun(e, c); err != nil {
+		return err
+	}
+	for _, note := range notes {
+		if err := noteUpgrade(e, UpgradeRef{ID: c.ID, Note: note}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func beginRun(e entry, c UpgradeStart) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
 		return err
@@ -133,6 +149,9 @@ func startUpgrade(e entry, c UpgradeStart) error {
 			if !slices.Equal(u.Options.On, c.Options.On) { // other hosts may have other data
 				u.Migrated = nil
 			}
+		}
+		if b.separatesServices && kind.Ships(u.Archive) && u.Runs == 0 && len(c.Members) > 0 && u.Outage == nil {
+			u.From = service.LowestVersion(c.Members) // the upgrade before it may have been rolled back since the staging
 		}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""

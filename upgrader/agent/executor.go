@@ -92,8 +92,11 @@ func (e *Executor) Do(ctx context.Context, p ledger.Picture, up *model.Upgrade, 
 	if action.Do == rollout.Recheck || action.Do == rollout.Confirm {
 		return e.review(ctx, p, up, action.Do, work)
 	}
-	if busy := e.TurnRun(p); busy != nil && busy.ID != up.ID && action.Do != rollout.WatchFirst {
+	if e.isDisturbed(p, up) && action.Do != rollout.WatchFirst {
 		return drive.ErrPending // a check would find the services stopped
+	}
+	if action.Do == rollout.BackUp && p.AwaitedWork(up, time.Now()) != "" {
+		return drive.ErrPending
 	}
 	t, err := e.run(ctx, p, up, action.Do, work)
 	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && kind.Dispatched(up) {
@@ -106,6 +109,12 @@ func (e *Executor) Do(ctx context.Context, p ledger.Picture, up *model.Upgrade, 
 		return e.retry(t)
 	}
 	return e.conclude(ctx, p, up, t)
+}
+
+// isDisturbed reports whether this host has a turn in another run, which may affect up.
+func (e *Executor) isDisturbed(p ledger.Picture, up *model.Upgrade) bool {
+	busy := e.TurnRun(p)
+	return busy != nil && busy.ID != up.ID && p.InTurn(e.Self.ID, up)
 }
 
 // review is Do for the probes during the soak (the effect Recheck) and at its end (Confirm). Only a fresh verdict counts.

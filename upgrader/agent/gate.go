@@ -21,14 +21,16 @@ import (
 )
 
 // surveyForStop surveys the hosts that matter for a stop on this host. Those are all hosts, or its neighbours if its
-// lease allows others beside it. Hosts that are out under a lease of their own are not asked.
+// lease allows others beside it. Hosts that are wholly out under a lease of their own are not asked.
 func (e *Executor) surveyForStop(ctx context.Context, p ledger.Picture) rollout.Observed {
 	estate := p.Estate()
-	if own, _ := estate.Of(e.Self.ID); own.Beside() {
+	own, _ := estate.Of(e.Self.ID)
+	if own.Beside() {
 		p = p.Only(estate.Rule(own, lease.Seen{}).Neighbours(e.Self.ID))
 	}
 	for _, l := range estate.Leases() {
-		if l.Host != e.Self.ID {
+		servesOtherGroups := own.Beside() && estate.IsSeparate(l.Run)
+		if l.Host != e.Self.ID && !servesOtherGroups {
 			p = p.Without(l.Host)
 		}
 	}

@@ -28,7 +28,10 @@ func (e *Executor) wholeHostFindings(ctx context.Context, p ledger.Picture, run 
 		return []model.Finding{preflight.Hard(preflight.Options, "every host is left out", "exclude fewer hosts")}
 	}
 	rule := p.Estate().Rule(lease.Lease{Run: &up}, lease.Seen{})
-	out := func(id string) bool { return o.Beside() && rule.Leased(id) } // such a host may well be unhealthy now
+	out := func(id string) bool { // such a host may well be unhealthy now
+		l, leased := p.Estate().Of(id)
+		return leased && (o.Beside() || p.Estate().IsSeparate(l.Run))
+	}
 	members := maps.Clone(e.Monitor.Concerned(p, &up))
 	maps.DeleteFunc(members, func(id string, _ model.Member) bool { return out(id) })
 	now, each := e.Monitor.SurveyAll(ctx, members), make([][]model.Finding, len(rows))

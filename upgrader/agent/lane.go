@@ -37,7 +37,7 @@ func (e *Executor) stageIn(l lane, p ledger.Picture) string {
 		return ""
 	case l.dispatch:
 		return fmt.Sprint(up.RunID(), up.Phase, spec.Baking(up), e.Cluster.Leading())
-	case (up.Phase == model.PhaseChecking || verifiesHosts(up)) && e.TurnRun(p) != nil:
+	case (up.Phase == model.PhaseChecking || verifiesHosts(up)) && e.isDisturbed(p, up):
 		return "" // the checks start over after the other run's turn
 	}
 	return e.stageOf(up)

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// crashMemory is how long an instance counts as unhealthy after it has died. Without it, a crash would go
+	// CrashMemory is how long an instance counts as unhealthy after it has died. Without it, a crash would go
 	// unnoticed if the supervisor restarted the instance between two probes.
-	crashMemory = 30 * time.Second
+	CrashMemory = 30 * time.Second
 	// If the supervisor does not count crashes, loopStarts starts within loopWindow count as a crash.
 	loopStarts = 3
 	loopWindow = 10 * time.Minute
@@ -70,7 +70,7 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 		h.unwell = now
 	}
 	h.stopped = got.StoppedByHand
-	if now.Sub(h.crashed) < crashMemory {
+	if now.Sub(h.crashed) < CrashMemory {
 		return h.crash
 	}
 	return ""
@@ -95,7 +95,7 @@ func (h *history) recovering(now time.Time, got host.Probe) bool {
 	if got.Restarting {
 		return h.proven && now.Sub(h.crashed) >= loopWindow
 	}
-	return now.Sub(h.crashed) < crashMemory && !h.relapse && !got.Down
+	return now.Sub(h.crashed) < CrashMemory && !h.relapse && !got.Down
 }
 
 // syncing also covers a unit that stays in its start for a whole copy of its data, as Galera's does. systemd limits that time.

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/theseusd/theseus/internal/lists"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/target"
@@ -15,6 +18,51 @@ import (
 
 // Pipelines of several teams share a cluster. When one of them ends with a rollback, a completion or an unstaging, its own
 // upgrade may be over, and another team's may be on record. This file keeps such a request from acting on that one.
+
+// meant returns a context that names the upgrade which a write without a name means: the only open one or, for a start, the
+// only one that waits for its first. It fails if there are several.
+func meant(ctx context.Context, p ledger.Picture, starts bool) (context.Context, error) {
+	if target.Chosen(ctx) {
+		return ctx, nil
+	}
+	open := lists.Without(p.Runs, func(up *model.Upgrade) bool { return up.Completed || !kind.Of(up).HasPackage && up.Runs > 0 })
+	if s := p.Staging; s != nil && !starts {
+		open = append(open, &model.Upgrade{ID: s.ID, Archive: s.Archive})
+	}
+	if !slices.ContainsFunc(open, func(up *model.Upgrade) bool { return p.Separate(up.Archive) }) {
+		return ctx, nil
+	}
+	if staged := lists.Without(open, func(up *model.Upgrade) bool { return up.Runs > 0 }); starts && len(staged) > 0 {
+		open = staged
+	}
+	switch read := target.Name(ctx); {
+	case len(open) > 1:
+		return ctx, refuseNameless("several upgrades are open", open)
+	case read == "":
+		return target.Implying(ctx, "sha256:"+open[0].Archive.Digest), nil
+	case !target.Names(read, open[0]):
+		return ctx, refuseNameless("the upgrade that it would mean is not the one that the status has shown", open)
+	}
+	return ctx, nil
+}
+
+func refuseNameless(why string, open []*model.Upgrade) error {
+	var names []string
+	for _, up := range open {
+		names = append(names, nameOf(up))
+	}
+	natural.Sort(names)
+	return model.Problemf(model.Conflict, "nothing was changed: the request names no upgrade, and %s; give one of these names: %s",
+		why, strings.Join(names, ", "))
+}
+
+// nameOf returns NAME@VERSION for a package, or the digest if it has no name.
+func nameOf(up *model.Upgrade) string {
+	if name := target.PackageOf(up.Archive); name != "" {
+		return name + "@" + up.Archive.Version
+	}
+	return "sha256:" + up.Archive.Digest
+}
 
 // requireName refuses a request without a name, unless up can only be the upgrade that the user by means.
 // verb is the request's subcommand of `theseus system upgrade`.
@@ -57,11 +105,8 @@ func isOrderedBy(up *model.Upgrade, user string) bool {
 
 // namingCommand is like kind.Command, but names every kind of run.
 func namingCommand(up *model.Upgrade, verb string) string {
-	if name := target.PackageOf(up.Archive); name != "" {
-		return kind.PackageCommand(name+"@"+up.Archive.Version, verb)
-	}
 	if kind.Of(up).HasPackage || up.Runs == 0 { // a package of debs
-		return kind.PackageCommand("sha256:"+up.Archive.Digest, verb)
+		return kind.PackageCommand(nameOf(up), verb)
 	}
 	return kind.Command(up, verb)
 }

@@ -53,6 +53,7 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, up *model.Upg
 	found = append(found, more...)
 	announced := slices.ContainsFunc(found, func(f model.Finding) bool { return f.Name == model.FindingOutage })
 	options.NoOutage = up != nil && outage.Possible(up) && !announced
+	found = append(found, refuseOutage(p, up, options, announced)...)
 	switch {
 	case e == Everything:
 		found = append(found, c.Migrations(ctx, p, up, options)...)

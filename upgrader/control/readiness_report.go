@@ -35,6 +35,9 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	if err != nil {
 		return model.CheckReport{}, err
 	}
+	if ctx, err = meant(ctx, p, true); err != nil {
+		return model.CheckReport{}, err
+	}
 	p, up, err := p.Target(ctx)
 	if err != nil {
 		return model.CheckReport{}, err

@@ -17,6 +17,11 @@ import (
 // upload, and ignores the findings that can be fixed between staging and start.
 func (c *Checker) CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error {
 	if !kind.OfArchive(a).MovesCluster { // each member checks its disk space when the package is announced
+		for id := range p.Members {
+			if p.Separate(a) && p.InTurn(id, nil) { // the staging waits for it
+				p = p.Without(id)
+			}
+		}
 		return refuse(c.findUnreachable(ctx, p))
 	}
 	up := &model.Upgrade{Archive: a, Phase: model.PhaseStaged}

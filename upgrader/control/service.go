@@ -36,8 +36,16 @@ type Service struct {
 // lookForTarget returns the records, and the run that the request means, or nil. It fails if a named run is not on
 // record. Each command then carries that run's ID, so it also fails with a conflict if the run is replaced later.
 func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, *model.Upgrade, error) {
+	return s.lookFor(ctx, false)
+}
+
+// lookFor is lookForTarget. starts is set if the request is a start.
+func (s *Service) lookFor(ctx context.Context, starts bool) (ledger.Picture, *model.Upgrade, error) {
 	p, err := s.Look()
 	if err != nil {
+		return p, nil, err
+	}
+	if ctx, err = meant(ctx, p, starts); err != nil {
 		return p, nil, err
 	}
 	p, up, err := p.Target(ctx)

@@ -22,7 +22,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, up, err := s.lookForTarget(ctx)
+	p, up, err := s.lookFor(ctx, true)
 	if err != nil {
 		return err
 	}

@@ -74,6 +74,9 @@ func CheckAgainstRecords(p ledger.Picture, up *model.Upgrade, voters []string, o
 	if kind.Of(up).RestartsMember {
 		found = append(found, checkQuorum(p, up, voters, options.Exclude)...)
 	}
+	if release := p.Release; p.Separate(up.Archive) && release != nil && !release.Completed {
+		found = append(found, preflight.Hard(preflight.UnderWay, RefuseOpen(release).Error(), ""))
+	}
 	found = slices.Concat(found, checkBeside(p, up, options), IneffectiveOptions(p, up, options))
 	options, ofClusters := checkClusters(p, up, options)
 	options, ofHolds := checkHolds(p, up, options, o)

@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -24,7 +25,7 @@ func Admit(p ledger.Picture, run *model.Upgrade, o StartRequest) (_ ledger.Pictu
 	if up.Options.Beside() && preflight.Refuse(found) != nil {
 		return p, nil, nil // the hosts are unknown; CheckAgainstRecords reports these findings
 	}
-	if p.Staging != nil && !up.Options.Beside() {
+	if p.Staging != nil && !p.Separate(p.Staging.Archive) && !up.Options.Beside() {
 		return p, nil, refuseStaging(p.Staging)
 	}
 	if err := RefuseOpen(p.Release); err != nil {
@@ -35,7 +36,7 @@ func Admit(p ledger.Picture, run *model.Upgrade, o StartRequest) (_ ledger.Pictu
 		if err := refuseBeside(p, &up, old); err != nil {
 			return p, nil, err
 		}
-		if !old.Completed {
+		if !old.Completed && (!p.Separate(old.Archive) || old.Archive.SharesName(up.Archive)) {
 			beside = append(beside, old.ID)
 		}
 	}
@@ -69,6 +70,10 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	active := p.Active(old, time.Now())
 	var bars bool
 	switch {
+	case p.Separate(up.Archive) && p.Separate(old.Archive): // see checkEarlier
+	case p.Separate(up.Archive) && kind.Of(old).MovesCluster:
+		bars = p.KeepsServicesOff(time.Now()) == old
+	case (p.Separate(up.Archive) || p.Separate(old.Archive)) && !up.Archive.SharesName(old.Archive):
 	case kind.Of(old).HasPackage && p.Estate().BeforeFirstTurn(old) && p.Held(old, time.Now()):
 	case kind.Of(old).MovesCluster && old.Runs > 0:
 		bars = true
@@ -91,12 +96,44 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 
 // checkBeside returns a finding for each run that bars a start with these options.
 func checkBeside(p ledger.Picture, run *model.Upgrade, o model.Options) (found []model.Finding) {
+	if len(p.Beside(run)) == 0 {
+		return nil
+	}
 	up := *run
+	up.Options = o
+	up.Members = RowsFor(p, run, o)
+	found = checkEarlier(p, &up)
 	for _, old := range p.Beside(run) {
-		up.Options = o
-		up.Members = RowsFor(p, run, o)
 		if err := refuseBeside(p, &up, old); err != nil {
 			found = append(found, preflight.Hard(preflight.UnderWay, err.Error(), ""))
+		}
+	}
+	return found
+}
+
+// checkEarlier returns the findings about the other upgrades of a separate one's name. The start ends those, or is refused.
+func checkEarlier(p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
+	if !p.Separate(up.Archive) {
+		return nil
+	}
+	for _, old := range p.Namesakes(up.Archive) {
+		name := kind.Of(old).Name(old.Archive)
+		switch left := service.Uncovered(old, up.Members); {
+		case old.ID == up.ID, fsm.Over(old):
+		case service.Replaceable(old, p.Members, p.ServiceData) && old.Outage == nil:
+			found = append(found, model.Finding{Name: preflight.Pending, Severity: model.Advice, What: "the start replaces " + name})
+		case old.Completed:
+			found = append(found, preflight.Hard(preflight.UnderWay, p.Members[old.Turn.Member].Name+" catches up with "+name,
+				"try again when its turn has ended"))
+		case !service.Supersedable(old):
+			found = append(found, preflight.Hard(preflight.UnderWay, RefuseOpen(old).Error(), ""))
+		case len(left) > 0:
+			what := name + " soaks on " + p.Members[left[0].ID].Name + ", which this start leaves out"
+			found = append(found, preflight.Hard(preflight.UnderWay, what,
+				"include that host, wait for the end of the soak, or run `"+kind.Command(old, "complete")+"`"))
+		default:
+			found = append(found, model.Finding{Name: preflight.Pending, Severity: model.Advice,
+				What: "the start completes " + name + ", which then cannot be rolled back any more"})
 		}
 	}
 	return found

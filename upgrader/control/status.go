@@ -132,7 +132,7 @@ func (r *Status) render(name string, unable map[string]string, noLeader string) 
 		return model.Profile{}, err
 	}
 	p, up := p.Targeted(target.With(context.Background(), name))
-	if s := p.Staging; s != nil && target.IsPackage(name) && target.NamesArchive(name, s.Archive) {
+	if s := p.Staging; s != nil && target.NamesArchive(name, s.Archive) && (target.IsPackage(name) || p.Separate(s.Archive)) {
 		return model.Profile{}, report.RefuseAbsent(p) // and not the upgrade that this one is about to replace
 	}
 	if name != "" {

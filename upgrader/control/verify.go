@@ -52,8 +52,12 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err != nil {
 		return model.VerifyReport{}, err
 	}
-	if up := p.OrRelease(p.Default()); up != nil && up.Status() == "working" && !spec.Baking(up) {
-		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.Hint(up))
+	for _, up := range p.Runs {
+		counts := up == p.Default() || p.Separate(up.Archive)
+		if counts && up.Status() == "working" && !spec.Baking(up) {
+			return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s",
+				kind.Of(up).Name(up.Archive), report.Hint(up))
+		}
 	}
 	own := p // a failure in another run says nothing about Theseus
 	own.Runs = lists.Without(p.Runs, func(up *model.Upgrade) bool { return !kind.Of(up).MovesCluster })

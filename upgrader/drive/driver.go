@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
@@ -51,10 +52,13 @@ type Driver struct {
 	window windowState
 
 	keyed map[string]*Driver // by run ID; see of
+
+	line   line          // of all runs; only in the Driver of the loop
+	claims []lease.Lease // those that are ahead of this Driver's run
 }
 
 // New returns a Driver.
-func New(c Config) *Driver { return &Driver{Config: c} }
+func New(c Config) *Driver { return &Driver{Config: c, line: line{}} }
 
 // driveFirst is Drive for the first run, which may be nil, and for what earlier upgrades have left to do.
 func (d *Driver) driveFirst(ctx context.Context, p ledger.Picture, up *model.Upgrade) (acted bool, err error) {
@@ -122,6 +126,9 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture, up *model.Upgrade)
 		return true, errors.Join(err, d.explain(ctx, p, up, err))
 	}
 	if wrote, err := d.pingAwaited(ctx, p, up); wrote || err != nil { // p is stale after a write
+		return wrote, err
+	}
+	if wrote, err := d.explainLine(ctx, p, up); wrote || err != nil {
 		return wrote, err
 	}
 	return d.recordElapsed(ctx, p, up)

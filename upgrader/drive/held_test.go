@@ -24,7 +24,7 @@ func TestWaitKey_HeldRun(t *testing.T) {
 		t.Errorf("in the bake: %q", got)
 	}
 	up.Bake.Over = true
-	if got := d.waitKey(p, p.Default()); got != yielding {
+	if got := d.waitKey(p, p.Default()); got != rollout.Yielding {
 		t.Errorf("after the bake: %q", got)
 	}
 }

@@ -18,6 +18,7 @@ import (
 // of one run does not hold up the others.
 func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	maps.DeleteFunc(d.keyed, func(id string, _ *Driver) bool { return p.ByID(id) == nil })
+	d.lineUp(p)
 	first := p.OrRelease(p.Default())
 	if fsm.Keyed(p.Cluster.Level, first) && rollout.CatchUpDue(p.Release, p.Parked, d.See(p, nil)) {
 		first = p.OrRelease(nil) // a patch or a restart must not hide the release from a late member

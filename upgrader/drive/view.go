@@ -66,16 +66,20 @@ func (d *Driver) currentView(p ledger.Picture, up *model.Upgrade) view {
 	return v
 }
 
-// yielding is the key of the wait for other work, a blackout or an alert. The run's own wait starts over after it.
-const yielding = "other work"
+// recorded returns the observations that need no survey and no clock.
+func (d *Driver) recorded(p ledger.Picture) rollout.Observed {
+	return rollout.Observed{Me: d.Self.ID, Leading: d.Cluster.Leading(), Voters: d.Cluster.Voters(), Estate: p.Estate()}
+}
 
 func (d *Driver) waitKey(p ledger.Picture, up *model.Upgrade) string {
 	if up.Outage.Active() { // it waits for nothing else
 		return rollout.WaitKey(up, true)
 	}
 	held := up.Turn == nil && !spec.Baking(up) && len(d.held(p, up)) > 0 // a bake has no deadline anyway
-	if up.Paused == nil && (held || rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "") {
-		return yielding
+	s := d.recorded(p)
+	s.Estate.Claims = d.claims
+	if up.Paused == nil && (held || p.Yields(up, s, d.Now()) != "") {
+		return rollout.Yielding
 	}
 	return rollout.WaitKey(up, d.open(up))
 }
@@ -101,7 +105,7 @@ func (d *Driver) held(p ledger.Picture, up *model.Upgrade) map[string]string {
 // recorded.
 func (v *view) measure(p ledger.Picture, up *model.Upgrade, now time.Time) (waited, soaked, idled time.Duration) {
 	waited = v.clock.Passed(rollout.RecordedWait(up), v.wait, now)
-	return waited, rollout.Soaked(&v.soak, up, now), rollout.Idled(&v.stall, up, p.JobOf(up), now)
+	return waited, rollout.Soaked(&v.soak, up, p.Estate(), now), rollout.Idled(&v.stall, up, p.JobOf(up), now)
 }
 
 // See returns this member's observations for a run, which may be nil. It has no side effects.
@@ -112,12 +116,13 @@ func (d *Driver) See(p ledger.Picture, up *model.Upgrade) rollout.Observed {
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
 		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.JobOf(up), Maintenance: len(p.Maintenances) > 0,
-		Estate: p.Estate(), Yields: v.wait == yielding, Absent: d.absences(), Owed: p.ServiceData.Owed,
+		Estate: p.Estate(), Yields: v.wait == rollout.Yielding, Absent: d.absences(), Owed: p.ServiceData.Owed,
 		OpenAttempts: p.ServiceData.Attempts,
 	}
 	if up == nil {
 		return s
 	}
+	s.Estate.Claims = d.claims
 	s.Armed, s.Open = d.subject(up).Prepared(up), d.open(up)
 	s.Held = d.held(p, up)
 	s.Maintenance = s.Maintenance && !up.Options.Beside()

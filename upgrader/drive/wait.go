@@ -31,6 +31,21 @@ func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture, up *model.
 	return true, d.elapsed(ctx, up, key, passed)
 }
 
+// explainLine records which run is ahead in the line, if a run has waited a while for that alone. The records show every
+// other cause.
+func (d *Driver) explainLine(ctx context.Context, p ledger.Picture, up *model.Upgrade) (wrote bool, err error) {
+	waits := d.wait == rollout.Yielding && up.Wait.For == rollout.Yielding && rollout.UnderWay(up)
+	if !waits || len(d.claims) == 0 || d.clock.Passed(up.Wait, rollout.Yielding, d.Now()) < idle {
+		return false, nil
+	}
+	s := d.recorded(p)
+	if p.Yields(up, s, d.Now()) != "" {
+		return false, nil
+	}
+	s.Estate.Claims = d.claims
+	return d.record(ctx, p, up, model.Wait{Why: rollout.Yields(up, s)})
+}
+
 // elapsed records a wait's elapsed time, and preserves the recorded reason for the wait.
 func (d *Driver) elapsed(ctx context.Context, up *model.Upgrade, key string, passed time.Duration) error {
 	if w := up.Wait; w.For == key && w.Why != "" {

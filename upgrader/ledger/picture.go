@@ -20,7 +20,7 @@ type Picture struct {
 	Restarting string                  // see fsm.View.Restarting
 
 	Staging *model.Staging
-	Runs    []*model.Upgrade      // that of the staged package, and then the others, newest first
+	Runs    []*model.Upgrade      // that of Staged, and then the others, newest first
 	Release *model.Upgrade        // the last finished upgrade of Theseus, if it has left Runs
 	Parked  []model.Upgrade       // finished upgrades of services that a host has yet to catch up with
 	Past    []model.Upgrade       // ended upgrades; loaded only by WithPast

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/lists"
@@ -45,28 +46,45 @@ func (p Picture) JobOf(up *model.Upgrade) *model.Job {
 	return p.Jobs[up.ID]
 }
 
-// Default returns the run that a request without a name means.
+// Default returns the run that a read without a name means: that of the staged package of Theseus, or else the newest open
+// upgrade of a service, or else the newest run.
 func (p Picture) Default() *model.Upgrade {
 	if len(p.Runs) == 0 {
 		return nil
 	}
-	return p.Runs[0]
+	isOpen := func(up *model.Upgrade) bool { return p.Separate(up.Archive) && !up.Completed }
+	return cmp.Or(p.Staged(), firstOf(p.Runs, isOpen), p.Runs[0])
 }
 
-// Staged returns the run of the staged package.
+// Separate reports whether a package has an upgrade of its own, beside those of other names.
+func (p Picture) Separate(a model.Archive) bool { return fsm.Separate(p.Cluster.Level, a) }
+
+// Namesakes returns the upgrades on record that have the name of a package of services, newest first.
+func (p Picture) Namesakes(a model.Archive) []*model.Upgrade {
+	return lists.Without(p.Runs, func(up *model.Upgrade) bool { return !kind.Ships(up.Archive) || !up.Archive.SharesName(a) })
+}
+
+// WithDigest returns the run on record that has the package with that digest.
+func (p Picture) WithDigest(digest string) *model.Upgrade {
+	return firstOf(p.Runs, func(up *model.Upgrade) bool { return up.Archive.Digest == digest })
+}
+
+// Staged returns the run in the place of the staged package. A separate upgrade is not there.
 func (p Picture) Staged() *model.Upgrade {
 	return firstOf(p.Runs, func(up *model.Upgrade) bool { return !fsm.Keyed(p.Cluster.Level, up) })
 }
 
-// OfService returns the upgrade of a service, or else its restart.
+// OfService returns the open upgrade of a service that has begun, or else its newest upgrade or restart.
 func (p Picture) OfService(name string) *model.Upgrade {
-	return firstOf(p.Runs, func(up *model.Upgrade) bool { return up.Archive.Build(name) != nil })
+	has := func(up *model.Upgrade) bool { return up.Archive.Build(name) != nil }
+	isBegun := func(up *model.Upgrade) bool { return has(up) && kind.Ships(up.Archive) && up.Runs > 0 && !up.Completed }
+	return cmp.Or(firstOf(p.Runs, isBegun), firstOf(p.Runs, has))
 }
 
-// OrRelease returns up, unless that is nil. If nothing is being staged, it then returns the release, with which
+// OrRelease returns up, unless that is nil. If nothing is being staged in its place, it then returns the release, with which
 // members may have to catch up.
 func (p Picture) OrRelease(up *model.Upgrade) *model.Upgrade {
-	if up == nil && p.Staging == nil {
+	if up == nil && (p.Staging == nil || p.Separate(p.Staging.Archive)) {
 		return p.Release
 	}
 	return up

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/theseusd/theseus/model"
@@ -8,17 +9,38 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Targeted returns the run that ctx names, or else the default. The returned Picture lacks an upload that does not
-// concern the named run.
+// Targeted returns the run that ctx names. Otherwise it returns the one that shows best why there is none: another version of
+// that package, or else the default. The returned Picture lacks an upload that does not concern the named run.
 func (p Picture) Targeted(ctx context.Context) (Picture, *model.Upgrade) {
-	up := firstOf(p.Runs, func(up *model.Upgrade) bool { return target.Names(target.Name(ctx), up) })
-	if up == nil {
+	name := target.Name(ctx)
+	if name == "" {
 		return p, p.Default()
 	}
-	if fsm.Keyed(p.Cluster.Level, up) && !up.Completed {
+	up := firstOf(p.Runs, func(up *model.Upgrade) bool { return target.Names(name, up) })
+	if p.Staging != nil && !p.uploadConcerns(name, up) {
 		p.Staging = nil
 	}
-	return p, up
+	if up != nil {
+		return p, up
+	}
+	if p.Release != nil && target.Names(name, p.Release) && p.Default() != nil && p.Separate(p.Default().Archive) {
+		return p, nil // see OrRelease
+	}
+	otherVersion := firstOf(p.Runs, func(up *model.Upgrade) bool { return target.CheckVersion(name, up.Archive) != nil })
+	return p, cmp.Or(otherVersion, p.Default())
+}
+
+// uploadConcerns reports whether the package that is being staged has a name, or would take the place of up, the run with that
+// name. up may be nil.
+func (p Picture) uploadConcerns(name string, up *model.Upgrade) bool {
+	upload := p.Staging.Archive
+	switch {
+	case up == nil:
+		return !p.Separate(upload) || target.NamesArchive(name, upload)
+	case p.Separate(upload), p.Separate(up.Archive):
+		return target.NamesArchive(name, upload)
+	}
+	return !fsm.Keyed(p.Cluster.Level, up) || up.Completed
 }
 
 // Target is like Targeted, but returns no other run than the named one. It fails unless that is on record, being staged,

@@ -17,7 +17,10 @@ import (
 // otherwise the newest earlier one whose version the hosts still run.
 func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigrate, known bool, err error) {
 	has := func(up *model.Upgrade) bool { return up.OfServices() && up.Archive.Migration(name) != nil }
-	staged := p.Staged()
+	staged, err := upgradeWith(p, name)
+	if err != nil {
+		return c, true, err
+	}
 	if has(staged) && staged.Archive.Migration(name).AtStart {
 		return c, true, refuseAtStart(*staged.Archive.Migration(name))
 	}
@@ -55,6 +58,22 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 		return c, true, refuseEarly(staged, name)
 	}
 	return c, false, nil
+}
+
+// upgradeWith returns the upgrade of services on record that has a migration, or nil. It prefers one that has begun. The name
+// alone must never choose between two teams' data.
+func upgradeWith(p ledger.Picture, name string) (found *model.Upgrade, err error) {
+	for _, up := range p.Runs {
+		switch {
+		case !up.OfServices() || up.Archive.Migration(name) == nil:
+		case found != nil && !found.Archive.SharesName(up.Archive):
+			return nil, model.Problemf(model.Conflict, "both %s and %s have a migration %s: nothing was started; "+
+				"resume the job of the one that you mean, which `theseus jobs list` shows", found.Archive.Title(), up.Archive.Title(), name)
+		case found == nil, found.Runs == 0:
+			found = up
+		}
+	}
+	return found, nil
 }
 
 // repeatPast returns the command that runs a migration of an unstaged upgrade, in the clusters that have its version

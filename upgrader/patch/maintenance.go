@@ -102,7 +102,7 @@ func (s *Service) admit(c *fsm.MaintenanceEnter, p ledger.Picture) error {
 	for _, up := range estate.Runs {
 		soaks := up.Turn == nil && up.Phase == model.PhaseFinished
 		switch {
-		case !fsm.BarsMaintenance(up):
+		case !fsm.BarsMaintenance(estate, up):
 		case soaks && lease.Reserves(up, m.Member):
 			return model.Problemf(model.Conflict, "%s is not completed, and would treat a restart as a failure: "+
 				"wait for its completion, or run `%s`", kind.Of(up).Name(up.Archive), kind.Command(up, "complete"))

@@ -22,7 +22,9 @@ import (
 // Obstacle returns what blocks a run, or "". Unlike Obstructed, it includes other runs, maintenances and the
 // reasons of single hosts.
 func Obstacle(p ledger.Picture, up *model.Upgrade) string {
-	switch {
+	switch held := rollout.SoakHeld(up, p.Estate()); {
+	case held != "":
+		return held
 	case up.Phase.Status() != "working" || up.Paused != nil && up.Turn == nil:
 		return Obstructed(up)
 	case len(p.Maintenances) > 0 && !up.Options.Beside() && up.Turn == nil:
@@ -40,15 +42,20 @@ func LastingObstacle(p ledger.Picture, up *model.Upgrade) string {
 		return Obstructed(up)
 	}
 	p.Runs = []*model.Upgrade{up}
+	p.ServiceData.Attempts = nil
 	return Obstacle(p, up)
 }
 
-// yields is rollout.Yields, with the voters according to the members' records.
+// yields is Picture.Yields, with the voters according to the members' records.
 func yields(p ledger.Picture, up *model.Upgrade) string {
 	if !p.Active(up, time.Now()) {
 		return ""
 	}
-	return rollout.Yields(up, p.Estate(), votersOf(p))
+	why := p.Yields(up, rollout.Observed{Estate: p.Estate(), Voters: votersOf(p)}, time.Now())
+	if why == "" && up.Turn == nil && up.Wait.For == rollout.Yielding && p.Estate().Level13 && len(p.Runs) > 1 {
+		return up.Wait.Why // only the leader knows who is ahead in the line
+	}
+	return why
 }
 
 func votersOf(p ledger.Picture) (voters []string) {

@@ -43,7 +43,11 @@ func TestFeatures_PendingMigrations(t *testing.T) {
 	}
 	for name, up := range map[string]*model.Upgrade{"staged": sample.Bringing(model.PhaseStaged), "completed": sample.Asking(sample.Bringing(model.PhaseFinished), func(up *model.Upgrade) { up.Completed = true }),
 		"done": sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), "none": nil} {
-		if got := waitsForData(ledger.Picture{Runs: []*model.Upgrade{up}}, Migrations(model.Cluster{}, up, nil)); got != "" {
+		var p ledger.Picture
+		if up != nil {
+			p.Runs = append(p.Runs, up)
+		}
+		if got := waitsForData(p, Migrations(model.Cluster{}, up, nil)); got != "" {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

@@ -39,6 +39,9 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 	r := model.Run{ID: up.ID, Kind: kind.Noun(up), Hosts: []string{}, Title: kind.Of(up).Label(up.Archive),
 		By: up.By, StartedBy: up.StartedBy, OrderedBy: orderers(up), Starts: up.Runs,
 		Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
+	for _, b := range up.Archive.Services {
+		r.Services = append(r.Services, b.Name)
+	}
 	unfinished := map[string]bool{} // a host has one row for each service
 	for _, row := range up.Members {
 		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row) || spec.LeftBehind(row)

@@ -37,7 +37,7 @@ func working(p ledger.Picture, run *model.Upgrade, whole string) (api, state str
 		return "", strings.TrimSuffix("the first hosts bake; "+why, "; ")
 	case kind.Dispatched(up) && row != nil:
 		return p.Members[row.ID].API, strings.TrimSuffix(turnsText(p, run)+"; "+Obstacle(p, run), "; ")
-	case row == nil && up.Options.Beside() && Obstacle(p, run) != "":
+	case row == nil && (up.Options.Beside() || yields(p, run) != "") && Obstacle(p, run) != "":
 		return "", Obstacle(p, run)
 	case row == nil && why != "":
 		return "", whole + why

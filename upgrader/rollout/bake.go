@@ -43,13 +43,7 @@ func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 	}
 	bake := cmp.Or(up.Bake, &model.Bake{})
 	key := fmt.Sprint(up.RunID(), bake.Crashes, bake.Earlier, spec.BakeTime(up.Options))
-	if c.stands {
-		c.since = now
-	}
-	c.base = c.Passed(model.Wait{For: key, Passed: bake.Passed}, key, now)
-	c.since = now
-	c.stands = bake.Wait != nil
-	return c.base
+	return c.count(model.Wait{For: key, Passed: bake.Passed}, now, bake.Wait != nil)
 }
 
 // awaitedFirstHost says why a host that follows must wait for a turn of another run, or returns "". That turn has taken a

@@ -40,7 +40,7 @@ func TestRecall_OnlyInIdleCluster(t *testing.T) {
 		return u
 	}
 	lags, waits := atStep(model.StepExcluded, "n1"), atStep(model.StepWaiting, "n1")
-	web := func(c *scene) { c.u.Archive.Services[0].Name = "web" }
+	web := func(c *scene) { c.u.Archive.Service, c.u.Archive.Services[0].Name = "web", "web" }
 	open := func(c *scene) { c.u.Completed = false }
 	missed, patch := run("parked", ofKV, lags), run("", ofHosts)
 	s := sceneOf(ofKV).s.reportingVersion("n1", "1.0.0")
@@ -65,6 +65,14 @@ func TestRecall_OnlyInIdleCluster(t *testing.T) {
 	} {
 		if got, _ := Recall(c.current, c.release, []model.Upgrade{*c.parked}, s).Body.(fsm.UpgradeMember); got.ID != c.want {
 			t.Errorf("%s: recalls %q, want %q", name, got.ID, c.want)
+		}
+	}
+
+	s.Estate.Level13 = true
+	for want, other := range map[string]*model.Upgrade{"parked": run("other", ofKV, web, open), "": run("other", ofKV, open)} {
+		s.Estate.Runs = []*model.Upgrade{run("own", asIs, open), other}
+		if got, _ := Recall(s.Estate.Runs[0], nil, []model.Upgrade{*missed}, s).Body.(fsm.UpgradeMember); got.ID != want {
+			t.Errorf("beside an open upgrade of %s, a separate one recalls %q, want %q", other.Archive.Service, got.ID, want)
 		}
 	}
 }

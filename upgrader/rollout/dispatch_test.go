@@ -120,7 +120,7 @@ func TestDispatch_FirstHostInOtherTurn(t *testing.T) {
 			if a := Dispatch(up, s); (a.Op == fsm.OpTurnLease) == c.waits {
 				t.Errorf("the leader proposes %+v", a)
 			}
-			if why := Yields(up, estate, nil); (why != "") != c.waits {
+			if why := Yields(up, Observed{Estate: estate}); (why != "") != c.waits {
 				t.Errorf("the run's deadline stands for %q", why)
 			}
 			up.Turn = &model.Turn{Member: "n2"}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -13,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/lease"
+	"github.com/theseusd/theseus/model/service/outage"
 	"github.com/theseusd/theseus/model/spec"
 )
 
@@ -34,43 +34,105 @@ func (s Observed) Seen() lease.Seen {
 }
 
 // Yields returns the other work that a run waits for, or "". That wait has no deadline, because the other work has one
-// or is an operator's. Only a run whose hosts go beside others gives up on a maintenance before a turn.
-func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
+// or is an operator's. Only a run whose hosts go beside others gives up on a maintenance before a turn. s needs no survey.
+func Yields(u *model.Upgrade, s Observed) (why string) {
+	e := s.Estate
 	isOther := func(run *model.Upgrade) bool { return run.ID != u.ID }
-	alone := !slices.ContainsFunc(e.Runs, isOther) && len(e.Leases()) == 0
+	alone := !slices.ContainsFunc(e.Runs, isOther) && len(e.Leases()) == 0 && len(e.Attempts) == 0
 	if u.Turn != nil || u.Outage.Active() || alone {
 		return ""
 	}
 	if u.Phase == model.PhaseChecking || u.Phase == model.PhaseVerifying {
-		awaited := Awaited(u)
-		for _, l := range e.Leases() {
-			if awaited[l.Host] && (l.Run != nil || u.Phase == model.PhaseVerifying) {
-				return e.Describe(l)
-			}
-		}
-		return ""
+		return disturbsChecks(u, e)
 	}
-	v := Look(u, Observed{Members: e.Members})
-	rule := sync.OnceValue(func() lease.Rule { return e.Rule(lease.Lease{Run: u}, lease.Seen{Voters: voters}) }) // a bake needs none
-	dispatched := kind.Dispatched(u)
-	takesAny := !dispatched && u.Options.Beside() && !v.inWaves() // it passes over a host that is held up
-	needsAll := !dispatched && !takesAny
-	for _, row := range v.U.Members {
-		due := !dispatched || spec.DueForTurn(u, row)
-		if u.Runs == 0 || !v.YetToGo(row) || !due {
-			continue
-		}
-		if awaited := awaitedFirstHost(u, e, row.ID); awaited != "" {
+	want := Wanted(u, s)
+	for _, id := range want.Hosts {
+		if awaited := awaitedFirstHost(u, e, id); awaited != "" {
 			return awaited
 		}
-		switch hold := rule().Hold(row.ID, kind.Of(u).Reboots(u.Archive, row)); {
-		case hold.Why == "" && takesAny:
+	}
+	for _, hold := range want.Holds(u, s) {
+		switch {
+		case hold.Why == "" && !want.All && !kind.Dispatched(u):
 			return ""
-		case hold.Passing, hold.Why != "" && needsAll:
+		case hold.Passing, hold.Why != "" && (want.All || !u.Options.Beside()):
 			why = hold.Why
 		}
 	}
 	return why
+}
+
+// disturbsChecks returns the other work on a host that a run has yet to check or to verify, or "".
+func disturbsChecks(u *model.Upgrade, e lease.Estate) string {
+	awaited := Awaited(u)
+	for _, l := range e.Leases() {
+		// After the checks, the leader asks the hosts about the data, and one makes the backup.
+		concerned := awaited[l.Host] || e.IsSeparate(u) && u.Phase == model.PhaseChecking && u.Member(l.Host) != nil
+		if concerned && !e.Independent(l, u) && (l.Run != nil || u.Phase == model.PhaseVerifying) {
+			return e.Describe(l)
+		}
+	}
+	return ""
+}
+
+// Want holds the IDs of the hosts of which a run needs one for its next turn, or all for its outage.
+type Want struct {
+	Hosts []string
+	All   bool
+}
+
+// Wanted returns the hosts that a run may take next, by the members' reports. It does not ask whether the run is paused.
+func Wanted(u *model.Upgrade, s Observed) (want Want) {
+	v := Look(u, s.asReported(u))
+	switch {
+	case u.Runs == 0, u.Phase == model.PhaseChecking:
+		return want
+	case outage.Planned(u) && u.Phase == model.PhaseRolling, v.mustGoBack():
+		want.All = true
+		for _, in := range outage.Stopping(u.Outage) {
+			want.Hosts = append(want.Hosts, in.Member)
+		}
+	case kind.Dispatched(u), v.kind().RestartsMember:
+		for _, row := range v.U.Members {
+			if v.YetToGo(row) && (!kind.Dispatched(u) || spec.DueForTurn(u, row)) {
+				want.Hosts = append(want.Hosts, row.ID)
+			}
+		}
+	default:
+		for _, row := range v.nextInOrder() {
+			want.Hosts = append(want.Hosts, row.ID)
+		}
+	}
+	return want
+}
+
+// Holds returns the verdict of the rule for leases on each of the hosts.
+func (w Want) Holds(u *model.Upgrade, s Observed) (all []lease.Hold) {
+	if len(w.Hosts) == 0 { // as in a bake; the rule is costly in a large estate
+		return nil
+	}
+	rule := s.Estate.Rule(lease.Lease{Run: u}, lease.Seen{Voters: s.Voters})
+	for _, id := range w.Hosts {
+		row := u.Member(id)
+		all = append(all, rule.Hold(id, row != nil && kind.Of(u).Reboots(u.Archive, *row)))
+	}
+	return all
+}
+
+// asReported returns s with the members' reports in place of a survey for a run.
+func (s Observed) asReported(u *model.Upgrade) Observed {
+	s.Members = s.Estate.Members
+	s.Answered, s.Leaders = map[string]bool{}, nil
+	s.Instances = make(map[string][]model.Instance, len(s.Members))
+	for id, m := range s.Members {
+		s.Instances[id] = m.Services
+		in := m.Instance(u.Pass)
+		s.Answered[id] = in == nil || in.Healthy
+		if in != nil && in.Leader {
+			s.Leaders = append(s.Leaders, id)
+		}
+	}
+	return s
 }
 
 // Active reports whether a run has taken a host out, or is about to. A run that is paused, bakes or waits for its

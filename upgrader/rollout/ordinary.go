@@ -182,7 +182,7 @@ func allVerified(v Situation) bool {
 func completable(v Situation) bool {
 	return !v.U.Completed && !v.U.Finalizing() && !v.U.Options.Hold && !Soaking(v.U) && v.U.Options.Mode != model.ModeBackground &&
 		v.allAtTargetAndIdle() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&
-		(!v.kind().MovesCluster || !release.Older(v.U.Archive.Version, v.Gate))
+		(!v.kind().MovesCluster || !release.Older(v.U.Archive.Version, v.Gate)) && SoakHeld(v.whole, v.Estate) == ""
 }
 
 // healthCheckDue reports whether only the final health check of the probation is missing.

@@ -93,7 +93,7 @@ func (v Situation) mustGoBack() bool {
 }
 
 func outageGoesBack(v Situation) bool {
-	return v.mustGoBack() && outage.MayGoBack(v.whole, v.Members) && (inOutage(v) || !v.Maintenance)
+	return v.mustGoBack() && outage.MayGoBack(v.whole, v.Members) && (inOutage(v) || !v.Maintenance && !v.Yields)
 }
 
 func outageIsStuck(v Situation) bool {

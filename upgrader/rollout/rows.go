@@ -52,7 +52,7 @@ func ServiceRows(a model.Archive, members map[string]model.Member, before *model
 			if slices.Contains(exclude, id) {
 				row.Step, row.Reason, row.Boot = model.StepExcluded, "left out by the operator", m.Boot
 			}
-			if before != nil {
+			if before != nil && before.Runs > 0 { // since the staging, the upgrade before it may have been rolled back
 				if i := slices.IndexFunc(before.Members, func(p model.Progress) bool { return p.Key() == row.Key() }); i >= 0 {
 					carryOver(&row, &before.Members[i], !kind.OfArchive(a).HasPackage || in.Image == b.Image)
 				}

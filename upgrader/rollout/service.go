@@ -166,7 +166,7 @@ func CatchUpDue(release *model.Upgrade, parked []model.Upgrade, s Observed) bool
 }
 
 // Recall returns the action that makes an earlier upgrade the current one again, so that this member can
-// catch up with it. It applies only if the member lags behind that upgrade and the cluster is idle. current
+// catch up with it. It applies only if the member lags behind that upgrade and its place is free. current
 // is the recorded upgrade and release is the last upgrade of theseusd; either may be nil.
 func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed) Action {
 	waits := func(u *model.Upgrade, id string) bool {
@@ -176,22 +176,24 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	if shown == nil {
 		shown = release
 	}
-	if shown != nil && (!shown.Completed || shown.Turn != nil || Owes(shown) || waits(shown, "")) {
-		return Action{}
-	}
+	isBusy := shown != nil && (!shown.Completed || shown.Turn != nil || Owes(shown) || waits(shown, ""))
 	me := s.Members[s.Me]
 	recall := func(u *model.Upgrade) Action {
 		return Action{Op: fsm.OpUpgradeRecall, Body: fsm.UpgradeMember{ID: u.ID, Member: s.Me, Note: me.Name + ": back, waits for its turn"}}
 	}
-	if !kind.Of(current).MovesCluster && release != nil && (mustCatchUp(Look(release, s)) || waits(release, s.Me)) {
+	if !isBusy && !kind.Of(current).MovesCluster && release != nil && (mustCatchUp(Look(release, s)) || waits(release, s.Me)) {
 		return recall(release)
 	}
 	for i := range parked {
 		u := &parked[i]
-		superseded := current != nil && kind.Of(current).HasPackage && slices.ContainsFunc(u.Archive.Services, func(b model.ServiceBuild) bool {
-			return current.Archive.Build(b.Name) != nil
-		})
-		if !superseded && (Lags(u, me) || waits(u, s.Me)) {
+		supersedes := func(later *model.Upgrade) bool {
+			return later != nil && kind.Ships(later.Archive) && later.Archive.SharesName(u.Archive)
+		}
+		hasPlace := !isBusy && !supersedes(current)
+		if s.Estate.IsSeparate(u) {
+			hasPlace = !slices.ContainsFunc(s.Estate.Runs, supersedes)
+		}
+		if hasPlace && (Lags(u, me) || waits(u, s.Me)) {
 			return recall(u)
 		}
 	}

@@ -28,27 +28,47 @@ func (v Situation) hostsToGo() (rows []*model.Progress) {
 	return rows
 }
 
-// nextHost returns the first of hostsToGo, or nil. With Options.Beside it passes over clusters that are held up.
-func (v Situation) nextHost() *model.Progress {
+// nextInOrder returns those of hostsToGo that need not wait for another. Runs that select their hosts have an order only
+// within each cluster.
+func (v Situation) nextInOrder() (rows []*model.Progress) {
 	hosts := v.hostsToGo()
+	k, survey := v.kind(), v.survey()
+	byCluster := v.U.Options.Beside() && k.HasPasses
+	for i, p := range hosts {
+		precedes := func(other *model.Progress) bool {
+			return k.Order(v.U, survey, *other, *p) < 0 && !(byCluster && apart(v.Members, v.U.Pass, p.ID, other.ID))
+		}
+		if !byCluster && precedes(hosts[0]) {
+			break
+		}
+		if !byCluster || !slices.ContainsFunc(hosts[:i], precedes) {
+			rows = append(rows, p)
+		}
+	}
+	return rows
+}
+
+// nextHost returns the first of nextInOrder that is not held up, or else the first of all. It is nil if no host waits.
+func (v Situation) nextHost() *model.Progress {
+	hosts := v.nextInOrder()
 	if len(hosts) == 0 {
 		return nil
 	}
-	if !v.U.Options.Beside() || !v.kind().HasPasses {
-		return hosts[0]
-	}
-	for i, p := range hosts {
-		earlierPeer := func(other *model.Progress) bool { return !apart(v.Members, v.U.Pass, p.ID, other.ID) }
-		if !slices.ContainsFunc(hosts[:i], earlierPeer) && v.leaseObjection(p.ID) == "" && v.objection(p.ID) == "" {
+	byCluster := v.U.Options.Beside() && v.kind().HasPasses
+	rule := v.rule()
+	for _, p := range hosts {
+		if rule.Hold(p.ID, false).Why == "" && (!byCluster || v.objection(p.ID) == "") {
 			return p
 		}
 	}
 	return hosts[0]
 }
 
+func (v Situation) rule() lease.Rule { return v.Estate.Rule(lease.Lease{Run: v.whole}, lease.Seen{}) }
+
 // leaseObjection returns why other runs or a maintenance keep a host from its turn, or "".
 func (v Situation) leaseObjection(id string) string {
-	return v.Estate.Rule(lease.Lease{Run: v.whole}, lease.Seen{}).Hold(id, false).Why
+	return v.rule().Hold(id, false).Why
 }
 
 // peers returns the rows whose health matters for a host's turn: all of the pass or, with Options.Beside, those of its

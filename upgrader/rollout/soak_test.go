@@ -19,7 +19,7 @@ func TestSoak_TimerSurvivesLeaderChange(t *testing.T) {
 		if lasted%term == 0 {
 			c = Clock{} // a new leader
 		}
-		s.Soaked = Soaked(&c, up, time.Unix(0, 0).Add(lasted))
+		s.Soaked = Soaked(&c, up, s.Estate, time.Unix(0, 0).Add(lasted))
 		switch a := Next(up, s); a.Op {
 		case fsm.OpUpgradeSoak:
 			up.Soaked = a.Body.(fsm.UpgradeSoak).Passed

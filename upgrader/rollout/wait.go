@@ -144,7 +144,7 @@ type Clock struct {
 	base  time.Duration
 	Told  time.Duration
 
-	stands bool // see Baked
+	stands bool // see count
 }
 
 // Passed returns the duration of the wait with the given key. A new key restarts the clock.
@@ -157,6 +157,20 @@ func (c *Clock) Passed(w model.Wait, key string, now time.Time) time.Duration {
 	}
 	return c.base + now.Sub(c.since)
 }
+
+// count is Passed for the recorded wait w. With stands set, it does not count the time until its next call.
+func (c *Clock) count(w model.Wait, now time.Time, stands bool) time.Duration {
+	if c.stands {
+		c.since = now
+	}
+	c.base = c.Passed(w, w.For, now)
+	c.since = now
+	c.stands = stands
+	return c.base
+}
+
+// Yielding is the key of the wait for other work, a blackout or an alert. The run's own wait starts over after it.
+const Yielding = "other work"
 
 // Due reports whether another 5% of the limit has passed since the wait was last recorded.
 func (c *Clock) Due(passed, limit time.Duration) bool { return passed-c.Told >= limit/20 }

@@ -33,7 +33,8 @@ func (v Situation) nextWave() (ids []string) {
 	if v.unhealthyUpgraded() != "" {
 		return nil
 	}
-	hosts, size := v.hostsToGo(), v.waveSize()
+	rule, size := v.rule(), v.waveSize()
+	hosts := slices.DeleteFunc(v.hostsToGo(), func(p *model.Progress) bool { return rule.Hold(p.ID, false).Why != "" })
 	spare := v.limit() - len(v.unavailable())
 	for _, p := range hosts {
 		switch {
@@ -104,7 +105,8 @@ func (v Situation) unhealthyUpgraded() string {
 func (v Situation) obstacle() string {
 	switch {
 	case v.kind().TakesHost:
-		return HostObjection(v.Observed, v.U.Options, v.waiting().ID)
+		next := v.waiting().ID
+		return cmp.Or(v.leaseObjection(next), HostObjection(v.Observed, v.U.Options, next))
 	case !v.inWaves():
 		next := v.waiting().ID
 		return cmp.Or(v.leaseObjection(next), v.objection(next))
@@ -113,7 +115,7 @@ func (v Situation) obstacle() string {
 	case v.unhealthyUpgraded() != "":
 		return v.unhealthyUpgraded()
 	}
-	return v.describeUnavailable()
+	return cmp.Or(v.leaseObjection(v.waiting().ID), v.describeUnavailable())
 }
 
 // waveObjection is like Objection, for a host that takes its turn in a wave.

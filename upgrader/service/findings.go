@@ -70,7 +70,25 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, run *model.Upgra
 	all.Wait()
 	found = append(slices.Concat(each...), a.unmet(ctx, p.Members, &up, o)...)
 	found = slices.Concat(found, migrationFindings(p, &up), ofOutage)
-	return slices.Compact(found)
+	return slices.Compact(withoutOthersWork(found, p, &up))
+}
+
+// withoutOthersWork drops the findings that the turn of another run explains. The upgrade waits for that turn, and each of its
+// own turns checks the same again.
+func withoutOthersWork(found []model.Finding, p ledger.Picture, up *model.Upgrade) []model.Finding {
+	if !p.Separate(up.Archive) {
+		return found
+	}
+	for _, l := range p.Estate().Foreign(up) {
+		if !p.InTurn(l.Host, up) {
+			continue
+		}
+		found = slices.DeleteFunc(found, func(f model.Finding) bool {
+			isOut := f.Member == p.Members[l.Host].Name && (f.Name == preflight.Unreachable || f.Name == model.IgnoreUnhealthy)
+			return isOut || f.Name == service.FindingSafeToStop
+		})
+	}
+	return found
 }
 
 // dropOnlyRolling drops the findings about units that a planned outage stops anyway. planned may be nil.

@@ -10,7 +10,7 @@ import (
 
 // A new version may pass its own probes and still break another adopted service on the same host (a
 // neighbour), such as an application behind it. A turn therefore also watches the neighbours that were
-// healthy before the service was stopped.
+// healthy before the service was stopped. One with an open upgrade of its own is left out, since its own release may be the cause.
 
 // noteNeighbours saves the healthy neighbours in the journal. It runs after the drain, which may make a
 // neighbour's probe fail.
@@ -38,10 +38,20 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 // ignored, because the restart of the upgraded service may have caused it.
 func (t *turn) checkNeighbours(ctx context.Context) (starting bool, err error) {
 	for _, name := range t.Journal.Neighbours {
-		if r, err := t.Monitor.Probe(ctx, name); err == nil && !r.Healthy && !r.Serves {
+		if r, err := t.Monitor.Probe(ctx, name); err == nil && !r.Healthy && !r.Serves && !t.hasOwnUpgrade(name) {
 			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name,
 				t.Build.Name, r.Reason))
 		}
 	}
 	return false, nil
+}
+
+// hasOwnUpgrade reports whether another upgrade of a service has begun, and is not completed.
+func (t *turn) hasOwnUpgrade(service string) bool {
+	p, err := t.Look()
+	if err != nil {
+		p = t.Picture
+	}
+	up := p.OfService(service)
+	return up != nil && up.ID != t.Upgrade.ID && p.Separate(up.Archive) && up.Runs > 0 && !up.Completed
 }

@@ -92,17 +92,23 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 	excused := func(row model.Progress) bool {
 		return len(restarting) > 0 && !restarting[row.Key()] && time.Since(began) < up.Archive.Build(row.Service).Timeout
 	}
-	still := newStandstill(a, up)
+	still, others := newStandstill(a, up), newOthersWork(up)
 	for {
 		p, err := a.Look()
 		if err != nil {
 			return err
 		}
+		others.note(p)
 		suspects := a.suspects(ctx, up, p.Members, 0)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := still.update(ctx, p, suspects); err != nil {
+		if p, err = a.Look(); err != nil { // a turn may have begun during the probes
+			return err
+		}
+		others.note(p)
+		evidence := lists.Without(suspects, others.excuses)
+		if err := still.update(ctx, p, evidence); err != nil {
 			return err
 		}
 		if len(suspects) == 0 {
@@ -116,7 +122,7 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *agent.Task) error {
 				restarting[d.row.Key()] = true
 			}
 		}
-		if d, found := culprit(lists.Without(suspects, still.excuses), excused); found {
+		if d, found := culprit(lists.Without(evidence, still.excuses), excused); found {
 			t.Outcome = rollout.Sick(up, d.row, d.host, still.explain(d), d.fault)
 			return nil
 		}

@@ -247,6 +247,9 @@ func (t *turn) checkOthers(up *model.Upgrade, now drive.Survey) error {
 		if row.Service != t.Build.Name || !answered || healthy || exempt || up.TurnOf(row.ID) != nil {
 			continue
 		}
+		if p, err := t.Look(); err == nil && p.InTurn(row.ID, up) { // as in the patch of another cluster
+			continue
+		}
 		if spare--; spare == 0 {
 			return step.Blameless(step.Failure(fmt.Sprintf("%s is not healthy on %s: %s", t.Build.Name, t.Members[row.ID].Name,
 				now.Reasons[row.ID])))

@@ -83,6 +83,7 @@ func (p *process) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error
 	if traced(c.Op) {
 		clear(p.noted)
 	}
+	defer p.w.checkMeant(ctx, p.w.state)
 	return fsm.Answer{}, p.w.apply(p.m.id, c)
 }
 

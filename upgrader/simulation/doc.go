@@ -16,6 +16,9 @@
 // outage_judge_test.go, requires that a version runs only on data that fits it. An acknowledged write must be in the data,
 // or with consent in the named copy. Timers, workers, starts by hand and clients on other machines write too.
 //
+// The tests TestTeams let five pipelines release their services at once, beside patches and an upgrade of Theseus; the flags -teams
+// and -first-team set the seeds of their sweep. Their judges are in teams_judge_test.go.
+//
 // In all of them, result_judge_test.go requires that the result of a try in the history never changes, except for its marks.
 // needs_judge_test.go requires that the screen, the param, the messages, the metrics, the dashboard and the history agree on
 // whether a run needs a person, and that a service which a run has left down needs one. It judges after every command. In the

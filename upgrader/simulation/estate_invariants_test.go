@@ -47,7 +47,7 @@ func (w *world) checkEstateCommand(before state) {
 		if len(owners) > 1 {
 			w.fail("%s has two owners", id)
 		}
-		if old[id] == nil {
+		if old[id] == nil && w.pipelines == nil { // checkTeamsCommand has their rule
 			w.checkNewLease(w.member(id), now)
 		}
 	}

@@ -249,11 +249,13 @@ func TestEstate_ServiceUpgradeByCluster(t *testing.T) {
 		e.ask("upgrade", func(p *process) error { return controls(p).Start(p.ctx, body("soak 2m on env=staging"), admin) })
 		e.until("the soak", func() bool { return e.Default().Phase == model.PhaseFinished })
 		e.publish(dbLib)
-		patch := e.startRun(patchAll, "parallel 2")
+		e.finish(e.startRun(patchAll, "parallel 2"))
+		e.wantUnpatched("")
+		if e.ByID(id).Completed {
+			e.fail("the patch has waited for the end of the soak")
+		}
 		e.finish(id)
-		e.wantUnpatched("n1 n4 n5")
 		e.wantText(e.member("n1").instances[0].image+e.member("n2").instances[0].image, imageOf("db", "1.0.1")+imageOf("db", "1.0.0"))
-		e.finish(patch)
 	})
 }
 

@@ -31,7 +31,11 @@ func (fakeHost) Inspect(context.Context, string, string) (host.Inspection, error
 // with calls do with a service's instance, under the world's lock.
 func (h fakeHost) with(ctx context.Context, service string, do func(*instance)) error {
 	i := slices.IndexFunc(h.w.services, func(b model.ServiceBuild) bool { return b.Name == service })
-	if err := h.pause(ctx, laneService+lane(i)); err != nil {
+	l := laneService + lane(i)
+	if l >= laneCall {
+		l = lane(2*i+1) * 8 * lanes // beyond the lanes of all members, and between those of process.Call
+	}
+	if err := h.pause(ctx, l); err != nil {
 		return err
 	}
 	defer h.w.lock()()
@@ -62,8 +66,10 @@ func (h fakeHost) Install(context.Context, io.ReaderAt, int64, []model.KeyList) 
 	defer h.w.lock()()
 	h.w.note(h.m.id, "host install")
 	for i, in := range h.m.instances {
-		if b := h.w.Default().Archive.Build(h.w.services[i].Name); b != nil {
-			in.installed = append(in.installed, b.Image)
+		for _, up := range h.w.Runs {
+			if b := up.Archive.Build(h.w.services[i].Name); b != nil && !slices.Contains(in.installed, b.Image) {
+				in.installed = append(in.installed, b.Image)
+			}
 		}
 	}
 	return nil
@@ -134,6 +140,7 @@ func (h fakeHost) Switch(ctx context.Context, service, image string) (host.Resul
 		h.w.note(h.m.id, "host switch", image)
 		h.w.checkSwitch(in, image)
 		h.w.checkExpanded(in, image)
+		h.w.checkRelease(in, image)
 		in.intent = image
 		in.switches++
 	})

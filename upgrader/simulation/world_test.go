@@ -39,6 +39,7 @@ type world struct {
 	dataWorld
 	outageWorld
 	resultWorld
+	teamsWorld
 	needs *needsJudge
 
 	// Only a year has these.
@@ -125,6 +126,7 @@ func (w *world) apply(by string, c fsm.Command) error {
 	if w.budget > 0 {
 		w.noteEstateCommand(by, c.Op, before, refusal)
 		w.checkEstateCommand(before)
+		w.checkTeamsCommand(before)
 		return refusal
 	}
 	w.noteCommand(by, c.Op, before, refusal)

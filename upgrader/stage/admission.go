@@ -15,7 +15,7 @@ import (
 )
 
 // The code in admission*.go decides whether a package may be staged. It checks the package itself, the
-// members' versions, platforms and host resources, and the previous upgrade.
+// members' versions, platforms and host resources.
 
 // Members asks the members whether they can take a package.
 type Members interface {
@@ -38,9 +38,8 @@ func (c *Admission) snapshot() (ledger.Picture, error) {
 	return ledger.WithPast(c.Records, p, p.Above)
 }
 
-// Admit returns an error unless an upload may be staged: the package must be valid, suit each member's
-// version and platform, and the members must be available. The members in exclude are skipped.
-func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error) {
+// Identify adds the details of an upload to its record. It fails unless the package is valid, and its signer is trusted.
+func (c *Admission) Identify(ctx context.Context, spool *blob.Spool, a model.Archive) (model.Archive, error) {
 	pkg, err := staging.OpenContext(ctx, spool, a.Size, c.Limits)
 	if err != nil {
 		return a, err
@@ -53,11 +52,16 @@ func (c *Admission) Admit(ctx context.Context, spool *blob.Spool, a model.Archiv
 	if err != nil {
 		return a, err
 	}
+	return withFacts(a, facts), nil
+}
+
+// Admit returns an error unless an identified package may be staged: it must suit each member's version and platform, and the
+// members must be available. The members in exclude are skipped.
+func (c *Admission) Admit(ctx context.Context, a model.Archive, exclude []string) (model.Archive, error) {
 	p, err := c.snapshot()
 	if err != nil {
 		return a, err
 	}
-	a = withFacts(a, facts)
 	if !a.OfServices() { // a service's data is its own record
 		a.Migrations = MigrationsFor(p, a)
 	}

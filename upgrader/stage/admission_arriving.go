@@ -3,10 +3,12 @@ package stage
 import (
 	"io"
 	"maps"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -34,8 +36,8 @@ func (a *admissionArriving) Write(b []byte) (int, error) {
 }
 
 // checkEarly returns an error if a package's signed manifest and checksums already show that it will be
-// refused. It skips conditions that may change during the upload: members' availability, disk space, and an
-// upgrade in progress.
+// refused. It skips conditions that may change during the upload: members' availability and disk space. Of an upgrade
+// in the way it knows only what depends on the package's name; see lookForPlace for the rest.
 func (c *Admission) checkEarly(proof staging.Proof, exclude []string) error {
 	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
 	if err != nil {
@@ -54,21 +56,29 @@ func (c *Admission) checkEarly(proof staging.Proof, exclude []string) error {
 			return err
 		}
 	}
-	if upgradePending(p) {
+	a := withFacts(model.Archive{}, facts)
+	if wait, refusal := obstacle(p, a); hasSeveralPlaces(p) && wait == 0 && refusal != nil {
+		return refusal
+	}
+	if upgradePending(p, a) {
 		return nil
 	}
-	return checkCompatible(p.Without(exclude...), withFacts(model.Archive{}, facts))
+	return checkCompatible(p.Without(exclude...), a)
 }
 
 // recorded reports whether the package seems to be the one already on record. Uploading that package again
 // is not an error.
 func recorded(p ledger.Picture, facts staging.Facts) bool {
-	up := p.Default()
-	return up != nil && maps.Equal(up.Archive.Images, facts.Images) && service.SameBuilds(up.Archive.Services, facts.Services)
+	isSame := func(a model.Archive) bool {
+		return maps.Equal(a.Images, facts.Images) && service.SameBuilds(a.Services, facts.Services)
+	}
+	isBeingStaged := p.Staging != nil && isSame(p.Staging.Archive)
+	return isBeingStaged || slices.ContainsFunc(p.Runs, func(up *model.Upgrade) bool { return isSame(up.Archive) })
 }
 
-// upgradePending reports whether an uncompleted upgrade may still change the cluster version.
-func upgradePending(p ledger.Picture) bool {
-	unfinished := func(up *model.Upgrade) bool { return up != nil && !up.Completed }
-	return unfinished(p.Default()) || unfinished(p.Release)
+// upgradePending reports whether an uncompleted upgrade may still change the version that a package starts from.
+func upgradePending(p ledger.Picture, a model.Archive) bool {
+	return slices.ContainsFunc(p.RunsAndRelease(), func(up *model.Upgrade) bool {
+		return !up.Completed && fsm.Rivals(p.Cluster.Level, up.Archive, a)
+	})
 }

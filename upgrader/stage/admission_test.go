@@ -94,7 +94,11 @@ func admit(t *testing.T, version string, archive []byte, others ...model.Member)
 	}
 	control := &Admission{Node: &node.Node{Records: s, Limits: archivefile.DefaultLimits()}, Members: spacious{},
 		Keys: &Keys{Node: &node.Node{Records: s}, Own: staging.Trust{AllowUnsigned: true}}}
-	return control.Admit(t.Context(), spool, model.Archive{Digest: digest, Size: size}, nil)
+	a, err := control.Identify(t.Context(), spool, model.Archive{Digest: digest, Size: size})
+	if err != nil {
+		return a, err
+	}
+	return control.Admit(t.Context(), a, nil)
 }
 
 // Within a release line the tasks run, and the migrations that the data lacks. An older package is admitted only for those.

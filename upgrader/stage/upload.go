@@ -7,15 +7,9 @@ import (
 	"io"
 	"maps"
 	"sync"
-	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/kind"
-	"github.com/theseusd/theseus/model/service"
-	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/blob"
-	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
 )
 
@@ -76,14 +70,21 @@ func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outco
 }
 
 // admitAndDistribute verifies a spooled package and replicates it.
-func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a model.Archive, by string, exclude []string) (model.BlobInfo, Outcome, error) {
+func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a model.Archive, by string,
+	exclude []string) (model.BlobInfo, Outcome, error) {
 	ctx = context.WithoutCancel(ctx)
 	info := model.BlobInfo{Path: "sha256:" + a.Digest, Size: a.Size}
-	if there, err := r.attach(ctx, a.Digest); there || err != nil {
+	if there, err := r.lookForPlace(ctx, a.Digest); there || err != nil {
 		return info, AlreadyStaged, err
 	}
-	a, err := r.Admission.Admit(ctx, spool, a, exclude)
+	a, err := r.Admission.Identify(ctx, spool, a)
 	if err != nil {
+		return info, 0, err
+	}
+	if there, err := r.awaitPlace(ctx, a); there || err != nil {
+		return info, AlreadyStaged, err
+	}
+	if a, err = r.Admission.Admit(ctx, a, exclude); err != nil {
 		return info, 0, err
 	}
 	r.Log.Info("verified an upload", "digest", a.Digest, "size", a.Size)
@@ -96,7 +97,8 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	if err != nil {
 		return info, 0, err
 	}
-	return info, NewlyStaged, afterReplacing(replaced, r.distribute(ctx, a, by, exclude))
+	outcome, err := r.distribute(ctx, a, by, exclude)
+	return info, outcome, afterReplacing(replaced, err)
 }
 
 // resolveExcluded resolves the excluded members to IDs.
@@ -162,86 +164,4 @@ func truncatedError(n int64, err error) error {
 		return p
 	}
 	return model.Problemf(model.Malformed, "receive the package: it ended after %d bytes: %v", n, err)
-}
-
-// deletionLimit is how long an upload waits for an upgrade that is being deleted.
-const deletionLimit = 10 * time.Second
-
-// inTheWay returns the run that a new package would replace or must wait for, or nil. A package may be staged beside a
-// patch, a reboot or a restart that rests, or that has selected its hosts.
-func inTheWay(p ledger.Picture) *model.Upgrade {
-	for _, up := range p.Runs {
-		if !fsm.Keyed(p.Cluster.Level, up) || !up.Options.Beside() && (up.Status() != "working" || p.Active(up, time.Now())) {
-			return up
-		}
-	}
-	return nil
-}
-
-// afterDeletion waits for a pending deletion of the upgrade, and returns the picture after it. The package is
-// deleted too, so an upload of the same package must be staged from the beginning.
-func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
-	ctx, cancel := context.WithTimeout(ctx, deletionLimit)
-	defer cancel()
-	for {
-		changed := r.Records.Changed()
-		p, err := r.Look()
-		up := inTheWay(p)
-		if err != nil || up == nil || !up.Stop {
-			return p, err
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return p, model.Problemf(model.Conflict, "%s is being deleted, and its package too, as soon as the current step has ended: "+
-				"stage again when `theseus system upgrade status` shows no upgrade any more", kind.Of(up).Name(up.Archive))
-		}
-	}
-}
-
-// attach reports whether this package is already staged. If it is being staged, attach waits for the result.
-// It returns a conflict if a different package blocks this one.
-func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err error) {
-	p, err := r.afterDeletion(ctx)
-	if err != nil {
-		return false, err
-	}
-	switch up, s := inTheWay(p), p.Staging; {
-	case s != nil && s.Archive.Digest == digest:
-		return true, r.await(ctx, s.ID)
-	case s != nil:
-		return false, model.Problemf(model.Conflict,
-			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `%s`; if that member has stopped or restarted, its staging is dropped after a minute",
-			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started,
-			kind.PackageCommand(target.Long(s.Archive), "unstage"))
-	case up == nil:
-		return false, r.Admission.Completed(ctx)
-	case up.Archive.Digest == digest && !service.MissesHosts(up, p.Members):
-		return true, nil
-	case replaceable(p, up):
-		return false, nil // replaceFailed decides, once the package's name is known
-	case up.Phase != model.PhaseFinished:
-		return false, unfinishedError(up)
-	}
-	return false, r.Admission.Completed(ctx)
-}
-
-// unfinishedError refuses a new package while another upgrade is unfinished.
-func unfinishedError(up *model.Upgrade) error {
-	name := target.Long(up.Archive)
-	unstage := "unstage it first with `" + kind.PackageCommand(name, "unstage") + "` (DELETE /api/v3/system/upgrade/stage)"
-	switch up.Status() {
-	case "working":
-		advice := "wait for its end, `" + kind.PackageCommand(name, "status") + " --follow` shows it"
-		if !kind.Of(up).TakesHost {
-			advice += "; if you unstage it now, members may stay on two versions"
-		}
-		return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), advice)
-	case "failed":
-		if up.Back == model.BackDone {
-			return model.Problemf(model.Conflict, "%s was rolled back: %s", kind.Of(up).Name(up.Archive), unstage)
-		}
-		return model.Problemf(model.Conflict, "%s has failed: %s", kind.Of(up).Name(up.Archive), unstage)
-	}
-	return model.Problemf(model.Conflict, "%s is staged already: %s", up.Archive.Title(), unstage)
 }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -24,14 +25,10 @@ const (
 // distribute announces a package, sends its chunks, records that all are sent, and waits for each member to
 // attest its copy. A failed staging is dropped on every member. Each step has a deadline, but the total time
 // depends on the network.
-func (r *Receiver) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
-	cmd := fsm.New(fsm.OpStageAnnounce, nil)
-	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: r.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
-	if err := r.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s}); err != nil {
-		if errors.Is(err, fsm.ErrConflict) {
-			return model.Problemf(model.Conflict, "another upload finished first, or a member that was down is catching up right now: see `theseus system upgrade status`, and try again")
-		}
-		return err
+func (r *Receiver) distribute(ctx context.Context, a model.Archive, by string, exclude []string) (Outcome, error) {
+	s := model.Staging{Archive: a, Receiver: r.Self.ID, Uploader: by, Exclude: exclude}
+	if there, err := r.announce(ctx, &s); there || err != nil {
+		return AlreadyStaged, err
 	}
 	stop := r.renew(ctx, s.ID)
 	defer stop()
@@ -39,7 +36,33 @@ func (r *Receiver) distribute(ctx context.Context, a model.Archive, by string, e
 	if err != nil {
 		r.drop(context.WithoutCancel(ctx), s.ID)
 	}
-	return err
+	return NewlyStaged, err
+}
+
+// announce begins a staging, and sets its ID and time. If there are several places, it tries again when others have come first.
+// there is set if one of them has staged the same package.
+func (r *Receiver) announce(ctx context.Context, s *model.Staging) (there bool, err error) {
+	for began := time.Now(); ; {
+		s.ID, s.Started = fsm.New(fsm.OpStageAnnounce, nil).ID, ledger.Stamp()
+		err := r.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: *s})
+		if !errors.Is(err, fsm.ErrConflict) {
+			return false, err
+		}
+		p, err := r.Look()
+		if err != nil {
+			return false, err
+		}
+		if !hasSeveralPlaces(p) || time.Since(began) > placeLimit {
+			return false, model.Problemf(model.Conflict, "another upload finished first, or a member that was down is catching up "+
+				"right now: see `theseus run list`, and try again")
+		}
+		if p.Staging == nil && !sleep.For(ctx, pollInterval) { // a host catches up
+			return false, ctx.Err()
+		}
+		if there, err := r.awaitPlace(ctx, s.Archive); there || err != nil {
+			return there, err
+		}
+	}
 }
 
 func (r *Receiver) replicate(ctx context.Context, s model.Staging) error {

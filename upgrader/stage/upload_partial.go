@@ -59,8 +59,10 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 		all = append(all, p.Staging.Archive)
 	}
 	// A package must be uploaded again if it is about to be deleted, or if some hosts have missed it.
-	if up := p.Default(); up != nil && !up.Stop && !service.MissesHosts(up, p.Members) {
-		all = append(all, up.Archive)
+	for _, up := range p.Runs {
+		if !up.Stop && !service.MissesHosts(up, p.Members) {
+			all = append(all, up.Archive)
+		}
 	}
 	return all
 }

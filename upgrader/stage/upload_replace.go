@@ -4,35 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 )
-
-// replaceable reports whether the next package of the same name needs no unstaging of up first: it is a service's upgrade that
-// has failed or was rolled back, and nothing of it is left on a host or still at work.
-func replaceable(p ledger.Picture, up *model.Upgrade) bool {
-	if !up.OfServices() || !kind.Of(up).HasPackage || up.Phase != model.PhaseFailed {
-		return false
-	}
-	reverting := slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Step == model.StepReverting })
-	goesOn := up.Turn != nil || up.Rollback != "" || up.Schedule != nil || up.Outage.Active()
-	return !reverting && !goesOn && !p.ServiceData.Attempting(up.Archive) && !report.RanTarget(p, up)
-}
 
 // replaceFailed unstages the failed upgrade that the admitted package a replaces, and returns it, or nil. As after any unstaging,
 // its outage and its unfinished migrations stay on record, and pass to the next upgrade of the service.
 func (r *Receiver) replaceFailed(ctx context.Context, a model.Archive, by string) (*model.Upgrade, error) {
 	p, err := r.Look()
-	up := inTheWay(p)
+	up := inTheWay(p, a)
 	if err != nil || up == nil || up.Phase == model.PhaseFinished {
 		return nil, err
 	}
-	if up.Archive.Service != a.Service || !replaceable(p, up) {
+	if !up.Archive.SharesName(a) || !service.Replaceable(up, p.Members, p.ServiceData) {
 		return nil, unfinishedError(up)
 	}
 	c := fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Title() + " replaced with " + a.Title() + " by " + by}

@@ -60,11 +60,11 @@ func (r *Receiver) alreadyStaged(ctx context.Context, digest string) (size int64
 			return s.Archive.Size, true, err
 		}
 	}
-	if there, err = r.attach(ctx, digest); !there || err != nil {
+	if there, err = r.lookForPlace(ctx, digest); !there || err != nil {
 		return 0, there, err
 	}
-	if p, err = r.Look(); err == nil && p.Default() != nil {
-		size = p.Default().Archive.Size
+	if p, err = r.Look(); err == nil && p.WithDigest(digest) != nil {
+		size = p.WithDigest(digest).Archive.Size
 	}
 	return size, true, err
 }

@@ -55,6 +55,7 @@ func (r *Receiver) awaitAttests(ctx context.Context, id string, sealed uint64) e
 // collectVotes waits for the votes until ctx is done, and extends its deadline with each vote. The parameter what is
 // used only in the error message.
 func (r *Receiver) collectVotes(ctx context.Context, id string, deadline *peer.IdleDeadline, what string, of func(*model.Staging) map[string]model.Vote) error {
+	began := time.Now()
 	for counted := 0; ; {
 		changed := r.Records.Changed()
 		p, err := r.Look()
@@ -67,6 +68,9 @@ func (r *Receiver) collectVotes(ctx context.Context, id string, deadline *peer.I
 		votes := of(p.Staging)
 		if len(votes) > counted {
 			counted = len(votes)
+			deadline.Extend()
+		}
+		if awaitsHostInTurn(p, votes) && time.Since(began) < placeLimit {
 			deadline.Extend()
 		}
 		late, reasons := r.unableAmong(p, notVoted(p.Staging, votes, p.Members))
@@ -84,6 +88,17 @@ func (r *Receiver) collectVotes(ctx context.Context, id string, deadline *peer.I
 			return verdict(reasons)
 		}
 	}
+}
+
+// awaitsHostInTurn reports whether the staging of a separate package lacks the vote of a host that another run may have rebooted.
+func awaitsHostInTurn(p ledger.Picture, votes map[string]model.Vote) bool {
+	for _, l := range p.Estate().Leases() {
+		_, voted := votes[l.Host]
+		if !voted && l.Run != nil && p.Staging.Awaits(l.Host) && p.Separate(p.Staging.Archive) {
+			return true
+		}
+	}
+	return false
 }
 
 // unableAmong returns the named members that may still vote, and the reasons given by those that cannot.

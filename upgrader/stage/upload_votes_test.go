@@ -135,7 +135,7 @@ func TestStageAgain_PackageBeingDeletedIsNotAlreadyStaged(t *testing.T) {
 	r := receiverOf(s, l)
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if there, err := r.attach(canceled, "ab"); there || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "being deleted") {
-		t.Errorf("attach = %t, %v", there, err)
+	if there, err := r.lookForPlace(canceled, "ab"); there || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "being deleted") {
+		t.Errorf("lookForPlace = %t, %v", there, err)
 	}
 }

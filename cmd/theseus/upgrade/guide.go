@@ -82,7 +82,9 @@ func (g *guide) run() error {
 	if err != nil {
 		return err
 	}
-	if known != nil && known.Status == "working" {
+	// The given file may be of another name, which need not wait.
+	mayGoBeside := g.file != "" && known != nil && known.Name != ""
+	if known != nil && known.Status == "working" && !mayGoBeside {
 		return g.join(api, *known)
 	}
 	name, err := g.put(api, known)

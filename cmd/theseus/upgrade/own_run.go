@@ -3,6 +3,7 @@ package upgrade
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/run"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/confirm"
 )
 
 // This file finds the run that answers a request to upgrade. One package can have several runs, each for other
@@ -83,6 +85,22 @@ func startOwn(a *cli.App, c *cobra.Command, api *client.Client, before client.Up
 	return api.Confirming("").ForRun(u.ID), err // a confirmation covers only the start
 }
 
+// unstageRefused deletes the package that this command has staged, if the members have refused its start with --no-outage. It
+// would otherwise be in the way of the next release. It returns the error of the start.
+func unstageRefused(ctx context.Context, api *client.Client, name string, o client.RunOptions, refusal error) error {
+	if o.More[model.OptionNoOutage] == "" || !cli.Answered("", http.StatusConflict, http.StatusUnprocessableEntity)(refusal) {
+		return refusal
+	}
+	u, known, err := upgradeWithDigest(ctx, api, strings.TrimPrefix(name, "sha256:"))
+	if !known || u.Status != "staged" {
+		return errors.Join(refusal, err)
+	}
+	if _, err := run.Confirming(api.ForRun(u.ID), u, confirm.Unstage).Unstage(ctx); err != nil {
+		return errors.Join(refusal, fmt.Errorf("the package stays staged: %w", err))
+	}
+	return cli.Advise(refusal, "the package was unstaged again, so nothing has changed")
+}
+
 // joinOwn returns a client bound to u, which an earlier command has started.
 func joinOwn(a *cli.App, api *client.Client, u client.Upgrade) (*client.Client, error) {
 	if u.Status == "finished" {
@@ -101,11 +119,11 @@ func upgradeWithDigest(ctx context.Context, api *client.Client, digest string) (
 	if digest == "" {
 		return u, false, nil
 	}
-	u, err = api.Upgrade(ctx, true)
+	u, err = api.ForUpgrade("sha256:"+digest).Upgrade(ctx, true)
 	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == http.StatusNotFound {
 		return client.Upgrade{}, false, nil
 	}
-	if err != nil || u.Archive != "sha256:"+digest {
+	if err != nil || u.Archive != "sha256:"+digest || u.Past {
 		return client.Upgrade{}, false, err
 	}
 	return u, true, nil

@@ -75,9 +75,26 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (cat
 	return at, err
 }
 
+// recordOf returns the run that decides the path of the package with a name, or nil. The upgrade of another name does not,
+// and neither does a patch for a service.
+func recordOf(ctx context.Context, api *client.Client, name string) (*client.Upgrade, error) {
+	u, err := run.OnRecord(ctx, api)
+	if err != nil || u == nil {
+		return u, err
+	}
+	if isOwn := name == staging.Product; isOwn && u.Name == "" || u.Name != "" && u.Service == name {
+		return u, nil
+	}
+	u, err = run.OnRecord(ctx, api.ForUpgrade(name))
+	if err != nil || u == nil || u.Past {
+		return nil, err
+	}
+	return u, nil
+}
+
 // findPath plans the hops to the target. It changes nothing.
 func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *catalog.Catalog) (p hopPath, err error) {
-	if p.record, err = run.OnRecord(ctx, api); err != nil {
+	if p.record, err = recordOf(ctx, api, target.Name); err != nil {
 		return p, err
 	}
 	at, err := position(ctx, api, target)
@@ -147,7 +164,7 @@ func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 	case "working":
 		remedy = "wait for it to end with `" + kind.PackageCommand(u.Name, "status") + " --follow`"
 	case "finished":
-		remedy = "end it with `" + kind.PackageCommand(u.Name, "complete") + "`, or `rollback`"
+		remedy = "end it with `" + kind.PackageCommand(u.Name, "complete") + "`, or `" + kind.PackageCommand(u.Name, "rollback") + "`"
 	}
 	return model.Problemf(model.Conflict, "%s already exists (%s), and is not the catalog's first hop to %s %s: %s", what, u.Status, target.Name, target.Version, remedy)
 }

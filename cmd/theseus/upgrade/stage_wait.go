@@ -45,7 +45,11 @@ func (w *uploadWaits) explain(ctx context.Context, interval time.Duration) {
 
 // cause asks the cluster why the upload stands still. It returns "" if there is nothing to add.
 func (w *uploadWaits) cause(ctx context.Context) string {
-	u, err := w.api.Upgrade(ctx, false) // the upload reports any failure of the member
+	api := w.api
+	if w.digest != "" {
+		api = api.ForUpgrade("sha256:" + w.digest)
+	}
+	u, err := api.Upgrade(ctx, false) // the upload reports any failure of the member
 	staging, awaited, digest := u.Staging, u.StagingAwaits, ""
 	if e, is := errors.AsType[*model.Error](err); is && e.Model == "uploads" {
 		staging, awaited, digest = e.Error(), e.Awaits, e.Key
@@ -53,6 +57,8 @@ func (w *uploadWaits) cause(ctx context.Context) string {
 	switch {
 	case staging == "" && w.told == "":
 		return "the cluster has not accepted the package yet; every member is asked first, and a silent one delays that"
+	case staging != "" && digest == "" && w.digest != "" && u.Name != "": // the read by its digest would have found its own
+		return "this package waits for its place: " + staging
 	case staging != "" && w.owns(digest):
 		return w.ownCause(cmp.Or(awaited, legacy.StagingAwaits(staging)))
 	}

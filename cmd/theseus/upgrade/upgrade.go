@@ -145,13 +145,17 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *File, o clien
 	}
 	api = api.ForUpgrade(name)
 	comparesOptions := u.Status == "working" && o.Said() // the member refuses options that differ from the run's
+	var own *client.Client
 	if !started(&u) || comparesOptions {
-		api, err = startOwn(a, c, api, u, o)
+		own, err = startOwn(a, c, api, u, o)
 	} else {
-		api, err = joinOwn(a, api, u)
+		own, err = joinOwn(a, api, u)
+	}
+	if stagedHere := u.ID == ""; err != nil && stagedHere {
+		return unstageRefused(c.Context(), api, name, o, err)
 	}
 	if err != nil {
 		return err
 	}
-	return followOwn(a, c, api, u)
+	return followOwn(a, c, own, u)
 }
