@@ -2,14 +2,14 @@
 import { useEffect, useState } from "./html.js";
 
 // useRead returns the last response for a path, any error (problem and status), and a function to reload. It also reloads
-// when news changes, and at the given interval in milliseconds.
-export function useRead(session, path, every, news) {
+// when news changes, and at the given interval in milliseconds. Other headers must come with other news.
+export function useRead(session, path, every, news, headers) {
   const [state, setState] = useState({});
   const [asked, setAsked] = useState(0);
   useEffect(() => {
     let [timer, open] = [0, true];
     const ask = async () => {
-      const answer = await session.client.get(path).then((data) => ({ data }), (error) => ({ problem: error.message, status: error.status }));
+      const answer = await session.client.get(path, { headers }).then((data) => ({ data }), (error) => ({ problem: error.message, status: error.status }));
       if (!open) return;
       setState((last) => ({ ...last, problem: undefined, status: undefined, ...answer }));
       timer = setTimeout(ask, every);

@@ -8,6 +8,9 @@ export const ofService = (upgrade) => Boolean(upgrade?.passes);
 
 export const hasBegun = (upgrade) => Boolean(upgrade) && upgrade.status !== "staged" && !upgrade.completed;
 
+// naming returns the header by which a request means one of several upgrades.
+export const naming = (archive) => ({ "X-Theseus-Upgrade": archive });
+
 // barsOthers reports whether a run is an upgrade of theseusd that has begun. No other run can start beside it.
 export const barsOthers = (upgrade) => hasBegun(upgrade) && upgrade.kind === "upgrade";
 

@@ -5,7 +5,7 @@ import { useDesk } from "../desk.js";
 import { HostRun } from "../dialogs/host_run.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";
-import { namesOf, packagelessName } from "../services.js";
+import { namesOf, naming, ofService, packagelessName } from "../services.js";
 import { Icon } from "./icon.js";
 import { Question } from "./question.js";
 import { StartOptions, optionsIn } from "./start.js";
@@ -20,7 +20,7 @@ export function Actions({ upgrade, session, report, start }) {
   if (actions.length === 0 && !asked) return null;
   const run = (form) => {
     const { method, path, body, options, archive, state } = asked;
-    const headers = { "X-Theseus-Upgrade": archive, ...confirming(state) };
+    const headers = { ...naming(archive), ...confirming(state) };
     return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, headers);
   };
   return html`<section class="actions" aria-label="Actions">
@@ -38,7 +38,10 @@ export function Actions({ upgrade, session, report, start }) {
 
 export const openUpgradeView = () => location.assign("#/upgrade");
 
-const Review = ({ upgrade, main }) => html`<button class="action ${main ? "main" : ""}" onClick=${openUpgradeView}>
+// linkTo returns the address of the view that shows an upgrade. Several upgrades of services may be open.
+export const linkTo = (upgrade) => (ofService(upgrade) ? `#/upgrade/${upgrade.id}` : "#/upgrade");
+
+const Review = ({ upgrade, main }) => html`<button class="action ${main ? "main" : ""}" onClick=${() => location.assign(linkTo(upgrade))}>
   <b>Review ${namesOf(upgrade).of}${namesOf(upgrade).to}</b><span>Opens the package with its signer and notes. The upgrade is started from there.</span>
 </button>`;
 

@@ -11,6 +11,7 @@ import { describeOptions } from "../options.js";
 import { useRead } from "../read.js";
 import { packagelessName, stateWord } from "../services.js";
 import { Act } from "./act.js";
+import { linkTo } from "./actions.js";
 import { GiveUp } from "./maintenance.js";
 import { UndoRun } from "./past_runs.js";
 import { Prose } from "./prose.js";
@@ -73,7 +74,7 @@ function Buttons({ run, params, title, desk }) {
       const send = () => session.client.send("POST", `runs/${params.id}/${verb}`, undefined, confirming(state)).then(changed);
       return html`<${Act} key=${id} label=${label} title="${label} the ${title}?" danger=${danger} run=${send}><p>${text}</p><//>`;
     })}
-    ${ofPackage && html`<a href="#/upgrade">Open the upgrade</a>`}
+    ${ofPackage && html`<a href=${linkTo(params)}>Open the upgrade</a>`}
   </div>`;
 }
 

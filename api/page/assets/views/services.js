@@ -1,18 +1,21 @@
-// The adopted and registered services, each with its hosts.
+// The adopted and registered services, each with its hosts and its open runs.
 import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Act } from "../parts/act.js";
 import { Icon } from "../parts/icon.js";
 import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
+import { useOpenRuns } from "../parts/run.js";
 import { On, optionsIn } from "../parts/start.js";
 import { useRead } from "../read.js";
-import { barsOthers, hasBegun, healthOf, labelOf } from "../services.js";
+import { barsOthers, healthOf, labelOf, stateWord } from "../services.js";
 
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
   const busy = barsOthers(seen.upgrade);
-  const inRun = (service) => hasBegun(seen.upgrade) && seen.upgrade.service === service.Name;
+  const open = useOpenRuns(session, seen.upgrade).data ?? [];
+  const runsOf = (service) => open.filter((run) => run.Services?.includes(service.Name));
+  const inRun = (service) => runsOf(service).some((run) => run.Status !== "staged");
   return html`<header class="headline"><div><h1>Services</h1><p>The adopted and registered services. To upgrade an adopted one, drop its package in the Upgrade view.</p></div></header>
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
     ${services?.length === 0 && html`<p class="note">No host has adopted or registered a service. Run <code>theseus service register</code> on each host, or begin an adoption with <code>theseus service init</code>.</p>`}
@@ -23,8 +26,14 @@ export function Services({ seen, session }) {
           <thead><tr><th>Host</th><th>Runs</th><th>State</th></tr></thead>
           <tbody>${service.Members.map((host) => html`<${Host} key=${host.Name} host=${host} />`)}</tbody>
         </table>
+        ${runsOf(service).map((run) => html`<${OpenRun} key=${run.ID} run=${run} />`)}
       <//>`)}</div>`;
 }
+
+const OpenRun = ({ run }) => html`<p class="note" data-run=${run.ID}>
+  <a href=${run.Kind === "service-upgrade" ? `#/upgrade/${run.ID}` : "#/estate"}>${run.Title}</a>: <b>${stateWord(run.State)}</b>,
+  ${" "}${run.Done} of ${run.Hosts.length} done, by ${run.OrderedBy}. <${Prose} plain text=${run.Detail} />
+</p>`;
 
 const versionOf = (host) => labelOf(host.Version, host.DebVersion);
 

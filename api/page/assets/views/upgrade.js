@@ -1,6 +1,6 @@
 // The steps before an upgrade starts: upload, plan and findings.
 import { html, useEffect, useState } from "../html.js";
-import { Actions } from "../parts/actions.js";
+import { Actions, openUpgradeView } from "../parts/actions.js";
 import { Drop } from "../parts/drop.js";
 import { Findings } from "../parts/findings.js";
 import { Headline } from "../parts/headline.js";
@@ -13,12 +13,30 @@ import { Plan } from "../parts/plan.js";
 import { Passes, Point } from "../parts/point.js";
 import { Waiting } from "../parts/waiting.js";
 import { useRead } from "../read.js";
-import { ofService, packagelessName, useSubject } from "../services.js";
+import { naming, ofService, packagelessName, useSubject } from "../services.js";
 
-export function Upgrade({ seen, session, uploads }) {
+// item is the ID of one of several upgrades. Without it, the view has the one of the tracking profile.
+export const Upgrade = ({ item, ...props }) => (item ? html`<${Chosen} key=${item} id=${item} ...${props} />` : html`<${Shown} ...${props} />`);
+
+function Chosen({ id, seen, uploads, ...props }) {
+  const { data, problem, status } = useRead(props.session, `runs/${id}/status`, 1000, seen.upgrade);
+  const hasLeft = status === 404 || data?.Params.past;
+  useEffect(() => {
+    if (hasLeft) openUpgradeView();
+  }, [hasLeft]);
+  const send = (file) => {
+    openUpgradeView();
+    uploads.send(file);
+  };
+  if (!data || hasLeft) return html`<p class="loading">${problem ?? "Waiting for the cluster…"}</p>`;
+  return html`<${Shown} ...${props} seen=${{ ...seen, upgrade: data.Params }} uploads=${{ ...uploads, send }} />`;
+}
+
+function Shown({ seen, session, uploads }) {
   const { upgrade } = seen;
   const free = !upgrade || upgrade.completed;
   const { members } = useSubject(seen, session);
+  const takesAnother = !free && ofService(upgrade) && !upgrade.restart;
   return html`
     <${Headline} seen=${seen} members=${members} session=${session} />
     <${Hull} seen=${seen} members=${members} />
@@ -27,12 +45,13 @@ export function Upgrade({ seen, session, uploads }) {
     ${(free || (packagelessName(upgrade) && upgrade.status !== "staged")) && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
     ${!free && packagelessName(upgrade) && html`<${Waiting} run=${upgrade} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
-    ${!free && !packagelessName(upgrade) && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
+    ${!free && !packagelessName(upgrade) && html`<${Staged} upgrade=${upgrade} session=${session} />`}
+    ${takesAnother && session.may("operator") && html`<${Drop} ...${uploads} />`}`;
 }
 
 // Staged offers the start once the package and the findings are shown, or the reason why they cannot be.
 function Staged({ upgrade, session }) {
-  const read = useRead(session, "system/upgrade/package", 30000, upgrade.archive);
+  const read = useRead(session, "system/upgrade/package", 30000, upgrade.archive, naming(upgrade.archive));
   const made = read.data?.digest === upgrade.archive ? read.data : null; // ignore the previous package's result
   const prepared = usePrepared(session, upgrade);
   const staged = upgrade.status === "staged";
@@ -54,7 +73,7 @@ function usePrepared(session, upgrade) {
   const check = async () => {
     setFound((last) => ({ ...last, report: null, problem: null }));
     try {
-      const report = await session.client.send("POST", "system/upgrade/check");
+      const report = await session.client.send("POST", "system/upgrade/check", undefined, naming(archive));
       setFound((last) => ({ ...last, report }));
     } catch (error) {
       setFound((last) => ({ ...last, problem: error.message }));
@@ -63,7 +82,7 @@ function usePrepared(session, upgrade) {
   useEffect(() => {
     setFound({});
     if (!archive) return;
-    session.client.get("system/upgrade/plan").then((plan) => setFound((last) => ({ ...last, plan })), () => {});
+    session.client.get("system/upgrade/plan", { headers: naming(archive) }).then((plan) => setFound((last) => ({ ...last, plan })), () => {});
     if (session.may("operator")) check();
   }, [archive]);
   return { ...found, check };
