@@ -135,3 +135,30 @@ func TestSpool_KeepFailsBeforeFinish(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// The member that has received an upload sends it from its own copy, which a snapshot from the leader does not have yet.
+func TestSpool_PinnedCopySurvivesSnapshot(t *testing.T) {
+	s, c := newMember(t), newArchive(2*fsm.ChunkSize, 1)
+	if err := s.upload(c).Keep(); err != nil {
+		t.Fatal(err)
+	}
+	archive, err := s.Archive(c.Digest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pinned, err := archive.Pin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pinned.End()
+	if err := s.install(withArchive(t, newArchive(100, 2)).exportSnapshot()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := archive.Size(); err == nil {
+		t.Error("the snapshot has left the copy in place")
+	}
+	got := make([]byte, len(c.Bytes))
+	if _, err := pinned.ReadAt(got, 0); err != nil || !bytes.Equal(got, c.Bytes) {
+		t.Errorf("the pinned copy reads with %v, equal: %v", err, bytes.Equal(got, c.Bytes))
+	}
+}

@@ -45,21 +45,43 @@ func (a *Archive) begin() (*boltfile.Reader, error) {
 
 // ReadAt implements io.ReaderAt. A missing chunk is an error.
 func (a *Archive) ReadAt(p []byte, off int64) (int, error) {
-	tx, err := a.begin()
+	pinned, err := a.Pin()
 	if err != nil {
 		return 0, err
 	}
-	defer tx.End()
-	n := 0
-	err = tx.Look(func(in *bolt.Tx) (err error) {
-		n, err = readChunks(in, tx, p, off)
+	defer pinned.End()
+	return pinned.ReadAt(p, off)
+}
+
+// Pinned reads a package as it was when it was pinned, even after a snapshot that lacks it. It is not safe for concurrent use.
+type Pinned struct {
+	tx     *boltfile.Reader
+	digest string
+}
+
+// Pin begins a read of the package. The caller ends it. Until then no chunk may be added, and the store does not close.
+func (a *Archive) Pin() (*Pinned, error) {
+	tx, err := a.begin()
+	if err != nil {
+		return nil, err
+	}
+	return &Pinned{tx, a.digest}, nil
+}
+
+// ReadAt reads as Archive.ReadAt does.
+func (p *Pinned) ReadAt(b []byte, off int64) (n int, err error) {
+	err = p.tx.Look(func(in *bolt.Tx) (err error) {
+		n, err = readChunks(in, p.tx, b, off)
 		return err
 	})
 	if err != nil && err != io.EOF {
-		err = fmt.Errorf("read archive %s: %w", a.digest, err)
+		err = fmt.Errorf("read archive %s: %w", p.digest, err)
 	}
 	return n, err
 }
+
+// End ends the read.
+func (p *Pinned) End() { p.tx.End() }
 
 // Size returns the offset of the end of the last stored chunk.
 func (a *Archive) Size() (size int64, err error) {

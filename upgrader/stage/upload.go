@@ -90,14 +90,11 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	r.Log.Info("verified an upload", "digest", a.Digest, "size", a.Size)
 	r.hold(a.Digest, true)
 	defer r.hold(a.Digest, false)
-	if err := spool.Keep(); err != nil {
-		return info, 0, fmt.Errorf("stage: store the upload: %w", err)
-	}
 	replaced, err := r.replaceFailed(ctx, a, by)
 	if err != nil {
 		return info, 0, err
 	}
-	outcome, err := r.distribute(ctx, a, by, exclude)
+	outcome, err := r.distribute(ctx, spool, a, by, exclude)
 	return info, outcome, afterReplacing(replaced, err)
 }
 

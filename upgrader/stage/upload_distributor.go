@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -25,14 +26,14 @@ const (
 // distribute announces a package, sends its chunks, records that all are sent, and waits for each member to
 // attest its copy. A failed staging is dropped on every member. Each step has a deadline, but the total time
 // depends on the network.
-func (r *Receiver) distribute(ctx context.Context, a model.Archive, by string, exclude []string) (Outcome, error) {
+func (r *Receiver) distribute(ctx context.Context, spool *blob.Spool, a model.Archive, by string, exclude []string) (Outcome, error) {
 	s := model.Staging{Archive: a, Receiver: r.Self.ID, Uploader: by, Exclude: exclude}
 	if there, err := r.announce(ctx, &s); there || err != nil {
 		return AlreadyStaged, err
 	}
 	stop := r.renew(ctx, s.ID)
 	defer stop()
-	err := r.replicate(ctx, s)
+	err := r.replicate(ctx, spool, s)
 	if err != nil {
 		r.drop(context.WithoutCancel(ctx), s.ID)
 	}
@@ -65,12 +66,12 @@ func (r *Receiver) announce(ctx context.Context, s *model.Staging) (there bool, 
 	}
 }
 
-func (r *Receiver) replicate(ctx context.Context, s model.Staging) error {
+func (r *Receiver) replicate(ctx context.Context, spool *blob.Spool, s model.Staging) error {
 	if err := r.awaitVotes(ctx, s.ID, answerLimit, "report free space for the package",
 		func(s *model.Staging) map[string]model.Vote { return s.Answers }); err != nil {
 		return err
 	}
-	if err := r.send(ctx, s.Archive); err != nil {
+	if err := r.send(ctx, spool, s.Archive); err != nil {
 		return r.orDropped(s.ID, err)
 	}
 	sealed, err := r.seal(ctx, s.ID)
@@ -108,12 +109,27 @@ func (r *Receiver) orDropped(id string, err error) error {
 	return outcome(p, id)
 }
 
-// send proposes the chunks, several at a time. The leader may change meanwhile.
-func (r *Receiver) send(ctx context.Context, a model.Archive) error {
-	archive, err := r.Store.Archive(a.Digest)
-	if err != nil {
-		return fmt.Errorf("send the package: %w", err)
+// keep makes an upload this member's copy of the package, and begins a read of it. A snapshot from the leader replaces that copy
+// with the chunks that the leader has, and the leader compacts its log whenever it deletes another package. So keep is called
+// as late as possible, and the read outlasts a snapshot.
+func (r *Receiver) keep(spool *blob.Spool, digest string) (*blob.Pinned, error) {
+	if err := spool.Keep(); err != nil {
+		return nil, err
 	}
+	archive, err := r.Store.Archive(digest)
+	if err != nil {
+		return nil, err
+	}
+	return archive.Pin()
+}
+
+// send proposes the chunks, several at a time. The leader may change meanwhile.
+func (r *Receiver) send(ctx context.Context, spool *blob.Spool, a model.Archive) error {
+	archive, err := r.keep(spool, a.Digest)
+	if err != nil {
+		return fmt.Errorf("store the upload: %w", err)
+	}
+	defer archive.End()
 	var digest [32]byte
 	if _, err := hex.Decode(digest[:], []byte(a.Digest)); err != nil {
 		return fmt.Errorf("send the package: %w", err)
@@ -122,10 +138,11 @@ func (r *Receiver) send(ctx context.Context, a model.Archive) error {
 	inFlight := newWindow()
 	for off := int64(0); off < a.Size && ctx.Err() == nil; off += fsm.ChunkSize {
 		free := inFlight.take()
+		payload := make([]byte, min(fsm.ChunkSize, a.Size-off))
+		_, err := archive.ReadAt(payload, off)
 		g.Go(func() error {
 			defer free()
-			payload := make([]byte, min(fsm.ChunkSize, a.Size-off))
-			if _, err := archive.ReadAt(payload, off); err != nil && !errors.Is(err, io.EOF) {
+			if err != nil && !errors.Is(err, io.EOF) {
 				return fmt.Errorf("send the package: %w", err)
 			}
 			return r.Cluster.ProposeChunk(ctx, fsm.Chunk{Digest: digest, Number: uint32(off / fsm.ChunkSize), Payload: payload})
