@@ -42,9 +42,12 @@ func TestService_CommandsActOnNamedUpgrade(t *testing.T) {
 
 	// Only the next package of the same name replaces that upgrade.
 	next := func(name, version string) string { return must[string](t)(named(name).Build(ctx, c, version)) }
-	upgrade.fails("unstage it first with `theseus system upgrade unstage git@1.0.1`", next("shop", "1.0.2"))
+	upgrade.succeeds("", next("shop", "1.0.2"), "--probation", "0s", "--soak", "1h")
 	upgrade.fails("0.9.0", next("git", "0.9.0"))
-	upgrade.succeeds(`"rolled-back"`, "status", "-o", "json")
+	upgrade.fails("git@1.0.1, shop@1.0.2", "pause")
+	upgrade.fails("its only instance on n1", next("shop", "1.0.3"), "--no-outage")
+	upgrade.succeeds(`"soaking"`, "status", "shop", "-o", "json")
+	upgrade.succeeds("git 1.0.1", "why", "git", "-o", "table")
 	upgrade.succeeds("", next("git", "1.0.2"), "--probation", "0s", "--soak", "1h")
 	upgrade.succeeds(`"name": "git@1.0.2"`, "status", "git", "-o", "json")
 	upgrade.succeeds(`"rolled-back"`, "status", "git@1.0.1", "-o", "json")
