@@ -120,6 +120,7 @@ type Control interface {
 	Continue(ctx context.Context, body []byte, by string) error
 	Stop(ctx context.Context, by string) (model.Unstaged, error)
 	RollbackIgnoring(ctx context.Context, by string, ignore []string) error
+	Return(ctx context.Context, q control.ReturnRequest) (id string, err error)
 	Complete(ctx context.Context, body []byte, by string) error
 }
 

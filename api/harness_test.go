@@ -277,6 +277,10 @@ func (s *script) RollbackIgnoring(_ context.Context, by string, ignore []string)
 	return s.steered(strings.Join(append([]string{"rollback"}, ignore...), " "), by)
 }
 
+func (s *script) Return(_ context.Context, q control.ReturnRequest) (id string, err error) {
+	return "", s.steered(fmt.Sprint("return ", q.Version, " ", q.DataFits), q.By)
+}
+
 func (s *script) steered(how, by string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

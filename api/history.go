@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 const (
@@ -53,8 +55,28 @@ func (a *API) listActs(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, acts, err
 }
 
-func (a *API) listHistory(http.Header, *http.Request) (int, any, error) {
-	all, err := fsm.Read(a.Store, report.History)
+// listHistory returns the last runs. With a name or a time, it reaches as far back as the receipts do.
+func (a *API) listHistory(_ http.Header, r *http.Request) (int, any, error) {
+	name, hasName, err := rest.QueryValue(r, "name")
+	if err != nil {
+		return 0, nil, err
+	}
+	since, hasSince, err := rest.QueryValue(r, "since")
+	if err != nil {
+		return 0, nil, err
+	}
+	if hasSince {
+		start, _, err := timetext.Period(since, time.Now())
+		if err != nil {
+			return 0, nil, model.Problemf(model.Malformed, "since: %v", err)
+		}
+		since = model.Stamp(start)
+	}
+	read := report.History
+	if hasName || hasSince {
+		read = func(v *fsm.View) ([]view.Past, error) { return report.SearchHistory(v, name, since) }
+	}
+	all, err := fsm.Read(a.Store, read)
 	return http.StatusOK, all, err
 }
 

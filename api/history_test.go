@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -47,7 +48,7 @@ func TestHistory_ListsEndedUpgrades(t *testing.T) {
 	if err := json.Unmarshal(m.want(t, "GET", path+"/u1", "", 200, "").Body.Bytes(), &one); err != nil {
 		t.Fatal(err)
 	}
-	if one.Past != all[0] || len(one.Transcript) != 1 || len(one.Members) != 1 || one.Runs != 1 {
+	if !reflect.DeepEqual(one.Past, all[0]) || len(one.Transcript) != 1 || len(one.Members) != 1 || one.Runs != 1 {
 		t.Errorf("told %+v", one)
 	}
 	m.want(t, "GET", path+"/u2", "", 404, "")

@@ -819,6 +819,15 @@ components:
       properties:
         Name: {type: string}
         Version: {type: string, description: the lowest version that any host runs}
+        Earlier:
+          type: array
+          description: its earlier releases, the newest first
+          items:
+            type: object
+            properties:
+              Package: {type: string}
+              Version: {type: string}
+              Refusal: {type: string, description: why the service cannot return to it now}
         Members:
           type: array
           items:
@@ -1497,6 +1506,7 @@ components:
         restart: {type: boolean, description: it is a rolling restart of the service}
         from-label: {type: string, example: 3.4.23 (5d41402a), description: "a display version for a service, where the version alone is ambiguous: adds the Debian revision, or for a patch the start of the image digest"}
         to-label: {type: string, description: "like from-label, for the new version"}
+        can-return-to: {type: array, items: {type: string}, description: "those of its versions that the service can return to; only with name"}
         archive: {type: string, description: "sha256:<hex>"}
         status: {type: string, enum: [finished, failed]}
         outcome: {type: string, enum: [completed, soaking, held, rolled-back, stopped, failed]}
@@ -2187,8 +2197,10 @@ paths:
   /api/v3/system/upgrade/history:
     get:
       operationId: listUpgrades
-      summary: The last twenty runs of upgrades that have ended, the newest first.
+      summary: The last twenty runs that have ended, the newest first. With `name` or `since`, all that have a receipt too.
       parameters:
+        - {name: name, in: query, description: only the runs of this package, schema: {type: string}}
+        - {name: since, in: query, description: "only those that have ended since then, such as 2027-01-05 or 30d", schema: {type: string}}
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/offset"}
@@ -2778,10 +2790,21 @@ paths:
             drop the writes since the backup. With `backup`, it runs even without a copy of the data. With `data`, no undo
             runs, because the data was restored by hand.
           schema: {type: string, pattern: "^(writes|backup|data)(,(writes|backup|data))*$"}
+        - name: to
+          in: query
+          description: >-
+            An earlier release of the named service, also after the completion. Only code changes, and it is refused if the data
+            may no longer fit, unless `ignore` is `data`. The body may then hold run options.
+          schema: {type: string}
         - {$ref: "#/components/parameters/confirm"}
-      summary: Roll back all members to the previous version. Possible until the upgrade is completed.
+      summary: Roll back all members to the previous version until the upgrade is completed, or return a service to an earlier release.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RunOptions"}
       responses:
         "202": {$ref: "#/components/responses/profile"}
+        "204": {description: The hosts run the version in `to` already.}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/peers:
     get:

@@ -1,8 +1,10 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
@@ -66,7 +68,34 @@ func (a *API) rollBackUpgrade(_ http.Header, r *http.Request) (int, any, error) 
 	if err != nil {
 		return 0, nil, err
 	}
+	version, returns, err := rest.QueryValue(r, "to")
+	if err != nil {
+		return 0, nil, err
+	}
+	options, err := rest.ReadBody(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	if returns {
+		return a.returnService(r, version, ignore, options)
+	}
+	if !slices.Contains([]string{"", "{}", "null"}, string(bytes.TrimSpace(options))) {
+		return 0, nil, model.Problemf(model.Malformed, "a rollback takes run options only with the parameter to: leave out the body")
+	}
 	return a.steer(r, func(ctx context.Context, by string) error { return a.Control.RollbackIgnoring(ctx, by, ignore) })
+}
+
+// returnService is the rollback of a service to a chosen release.
+func (a *API) returnService(r *http.Request, version string, ignore []string, options []byte) (int, any, error) {
+	if slices.ContainsFunc(ignore, func(risk string) bool { return risk != model.IgnoreData }) {
+		return 0, nil, model.Problemf(model.Malformed, "ignore: a return to a version runs no undo, so only data can be ignored")
+	}
+	id, err := a.Control.Return(r.Context(), control.ReturnRequest{Version: version, Options: options, DataFits: len(ignore) > 0, By: rest.User(r)})
+	if err != nil || id == "" {
+		return http.StatusNoContent, nil, err
+	}
+	p, err := a.pageOf(id)
+	return http.StatusAccepted, p, err
 }
 
 // steer calls ask and returns the tracking profile.

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"net/url"
+	"slices"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -15,6 +18,27 @@ func (c *Client) RestartService(ctx context.Context, name string, o RunOptions) 
 		return Upgrade{}, err
 	}
 	return c.change(ctx, r)
+}
+
+// ReturnService returns a package of services to an earlier release. Follow it like an upgrade. name is NAME or NAME@VERSION.
+// If o.Ignore has model.IgnoreData, the caller vouches that the data fits. The result is the zero Upgrade if the hosts run that
+// version already.
+func (c *Client) ReturnService(ctx context.Context, name, version string, o RunOptions) (Upgrade, error) {
+	query := url.Values{"to": {version}}
+	if slices.Contains(o.Ignore, model.IgnoreData) {
+		query.Set("ignore", model.IgnoreData)
+		o.Ignore = lists.Without(o.Ignore, func(finding string) bool { return finding == model.IgnoreData })
+	}
+	r, err := jsonRequest(http.MethodPost, "system/upgrade/rollback", o.body())
+	if err != nil {
+		return Upgrade{}, err
+	}
+	r.query, r.within = query, writeTimeout
+	a, err := c.ForUpgrade(name).act(ctx, r, nil)
+	if err != nil || a.status == http.StatusNoContent {
+		return Upgrade{}, err
+	}
+	return upgradeOf(a.body, 0)
 }
 
 // PointOfNoReturn says when an upgrade of a service can no longer be rolled back.

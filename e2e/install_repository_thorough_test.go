@@ -216,7 +216,7 @@ func checkKeyRenewal(t *testing.T, o operator) {
 	wantWords(t, o.types("if { "+serve("second")+"; }; then exit 1; fi"), "InRelease")
 	o.types(serve("both"))
 	const patch = "HOME=/root ./patch apt-repository/pool"
-	wantWords(t, o.types(patch), "every pending update:\ntheseus-archive-keyring [1.8.0-1] (1.7.1-1")
+	wantWords(t, o.types(patch), "every pending update:\ntheseus-archive-keyring [1.8.0-1] (1.8.1-1")
 	wantWords(t, o.types("if "+patch+"; then exit 1; fi"), "no update is pending")
 	o.types(serve("second") + "; apt-get upgrade -y")
 	wantWords(t, o.types("dpkg-query --show theseus-archive-keyring"), "1.8.2-1")

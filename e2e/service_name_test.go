@@ -47,7 +47,7 @@ func TestService_CommandsActOnNamedUpgrade(t *testing.T) {
 	upgrade.fails("git@1.0.1, shop@1.0.2", "pause")
 	upgrade.fails("its only instance on n1", next("shop", "1.0.3"), "--no-outage")
 	upgrade.succeeds(`"soaking"`, "status", "shop", "-o", "json")
-	upgrade.succeeds("git 1.0.1", "why", "git", "-o", "table")
+	upgrade.succeeds("git was rolled back", "why", "git", "-o", "table")
 	upgrade.succeeds("", next("git", "1.0.2"), "--probation", "0s", "--soak", "1h")
 	upgrade.succeeds(`"name": "git@1.0.2"`, "status", "git", "-o", "json")
 	upgrade.succeeds(`"rolled-back"`, "status", "git@1.0.1", "-o", "json")

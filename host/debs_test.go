@@ -124,9 +124,9 @@ func TestDebs_RefusesLowerRevision(t *testing.T) {
 	if got := d.app().DebVersion; got != "1.0.0-9+deb12u12" {
 		t.Errorf("runs %q", got)
 	}
-	_, err := d.Host.Run(t.Context(), "app", d.imageOf(u11), manifest.Check)
-	d.wantProblem(err, model.Refused, "is lower than 1.0.0-9+deb12u12")
-	d.switchTo(d.imageOf(u11)) // a rollback
+	d.wantProblem(d.install(u11), model.Refused, "is lower than 1.0.0-9+deb12u12")
+	hosttest.Must(d.Host.Run(t.Context(), "app", d.imageOf(u11), manifest.Check)) // before a return
+	d.switchTo(d.imageOf(u11))                                                    // a rollback
 }
 
 func TestDebs_UnmetDependencyRefused(t *testing.T) {

@@ -54,11 +54,18 @@ type Host interface {
 	// to the current tree is a restart. It is not interrupted when ctx ends.
 	Switch(ctx context.Context, service, image string) (Result, error)
 
+	// Return is like Switch for a tree in Service.Earlier, which must be intact and have a trusted signer. It runs
+	// before-rollback after the stop, and keeps the present tree for a revert.
+	Return(ctx context.Context, service, image string) (Result, error)
+
 	// Resume finishes a switch that a crash interrupted, if there is one.
 	Resume(ctx context.Context, service string) (Result, error)
 
 	// Prune deletes all trees except the current one, the one kept for rollback, and those in keep.
 	Prune(ctx context.Context, service string, keep []string) error
+
+	// Affordable returns the first of some installed trees, and as many of the next as the service's share of the disk allows.
+	Affordable(service string, images []string) ([]string, error)
 }
 
 // Service is an adopted or a registered service.
@@ -88,10 +95,11 @@ type Service struct {
 	// CustomDrain is set if that manifest has a drain other than its recipe's. Such a drain may turn the client checks away.
 	CustomDrain bool `json:"custom-drain,omitempty"`
 
-	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
-	Installed []string `json:"installed"`      // images of all completely unpacked trees
-	Switching bool     `json:"switching"`      // a switch was begun and has not ended
-	Held      bool     `json:"held,omitempty"` // Outages keeps it from starting
+	Kept      string   `json:"kept,omitempty"`    // image of the tree that ran before the current one
+	Installed []string `json:"installed"`         // images of all completely unpacked trees
+	Earlier   []string `json:"earlier,omitempty"` // those of them that the service has run from, and has left
+	Switching bool     `json:"switching"`         // a switch was begun and has not ended
+	Held      bool     `json:"held,omitempty"`    // Outages keeps it from starting
 	// Hold has the details of Held.
 	Hold model.DataHold `json:"hold,omitzero"`
 	// Migrations names the migrations of the current tree's manifest.

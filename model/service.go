@@ -138,6 +138,8 @@ type Instance struct {
 	Fronts []string `json:"fronts,omitempty" level:"11"`
 
 	Hold *DataHold `json:"hold,omitempty" level:"13"` // nil unless the host keeps the instance from starting
+	// Earlier holds the ShortImage of each earlier release whose tree the host keeps.
+	Earlier []string `json:"earlier,omitempty" level:"13"`
 
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
@@ -226,8 +228,9 @@ type ServiceBackup struct {
 // Service is an adopted or registered service, as GET /api/v3/services lists it.
 type Service struct {
 	Name    string
-	Version string          // the lowest version on any host
-	Members []ServiceMember // sorted by name
+	Version string           // the lowest version on any host
+	Members []ServiceMember  // sorted by name
+	Earlier []EarlierRelease `json:",omitempty"` // newest first
 }
 
 // ServiceMember is one host of a service.

@@ -32,6 +32,8 @@ type Archive struct {
 
 	// Confirmed is set in a patch that a person has started from its plan.
 	Confirmed *ConfirmedUpdates `json:"confirmed,omitempty" level:"13"`
+	// Return marks a return of services to an earlier release, whose trees the hosts have kept. Digest is then as for Restart.
+	Return bool `json:"return,omitempty" level:"13"`
 }
 
 // RunsOn reports whether m reports both the package's image for its platform and the package's

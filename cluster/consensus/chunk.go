@@ -103,7 +103,7 @@ func (c *ChunkCodec) indexBase() (x *baseIndex, err error) {
 		next, errNext := v.Staging()
 		runs, errRuns := v.Brief().Runs()
 		for _, previous := range runs {
-			if next != nil && kind.Of(previous).HasPackage && previous.Archive.Service == next.Archive.Service {
+			if next != nil && kind.Of(previous).HasPackage && !previous.Archive.Return && previous.Archive.Service == next.Archive.Service {
 				digest, size = previous.Archive.Digest, previous.Archive.Size
 				break
 			}

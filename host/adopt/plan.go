@@ -191,7 +191,7 @@ func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) 
 func (p Plan) trustedSigner(proof staging.Proof, earlier records.Adoption) (string, error) {
 	keys, err := staging.PinKeys(p.Keys, p.OwnKeys, nil)
 	if sameKeys(p.Keys, earlier.Keys) {
-		keys, _, err = deploy.TrustedKeys(p.service, records.Adoption{Keys: p.Keys, OwnKeys: p.OwnKeys}, nil)
+		keys, _, err = p.service.TrustedKeys(records.Adoption{Keys: p.Keys, OwnKeys: p.OwnKeys}, nil)
 	}
 	if err != nil {
 		return "", err

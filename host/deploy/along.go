@@ -2,7 +2,9 @@ package deploy
 
 import (
 	"maps"
+	"slices"
 
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -22,16 +24,19 @@ func otherImages(facts staging.Facts, name string) (images map[string]string) {
 	return images
 }
 
-// renewAlong updates the record of a tree that the host has already. A package that corrects only another service's
-// files brings the same tree again.
-func (in installation) renewAlong() error {
-	if len(in.next.Along) == 0 {
+// renewRecord updates the record of a tree that the host has already. A package that corrects only another service's
+// files brings the same tree again, and so does one that is signed anew.
+func (in installation) renewRecord() error {
+	t, err := in.Tree(in.next.Image)
+	if model.KindOf(err) == model.NotFound { // the switch to it reports that
 		return nil
 	}
-	t, err := in.Tree(in.next.Image)
-	if err != nil || maps.Equal(t.Along, in.next.Along) {
+	if err != nil || maps.Equal(t.Along, in.next.Along) && slices.Equal(t.Signers, in.next.Signers) {
 		return err
 	}
-	t.Along = in.next.Along
+	if len(in.next.Along) > 0 {
+		t.Along = in.next.Along
+	}
+	t.Signers = in.next.Signers
 	return in.WriteTree(t)
 }

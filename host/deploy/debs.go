@@ -32,8 +32,7 @@ func checkOffer(ctx context.Context, l records.Local, m manifest.Manifest, adopt
 }
 
 // CheckTree applies Debian's rules to an installed tree other than the current one. The host's packages may
-// have changed since the tree was installed, and the tree kept for rollback is reused without another
-// installation.
+// have changed since the tree was installed. A tree that the service has left may have older versions.
 func CheckTree(ctx context.Context, s records.Service, image string) error {
 	v, err := s.View()
 	if err != nil || v.Current.Image == image {
@@ -42,6 +41,9 @@ func CheckTree(ctx context.Context, s records.Service, image string) error {
 	t, err := s.Tree(image)
 	if err != nil {
 		return err
+	}
+	if v.HasLeft(image) {
+		return CheckRelations(ctx, s, t.Debs)
 	}
 	return checkDebs(ctx, s, t.Debs)
 }
@@ -78,7 +80,7 @@ func checkDebs(ctx context.Context, s records.Service, next manifest.Debs) error
 	return checkRelations(s, next, installed)
 }
 
-// CheckRelations refuses packages whose relationships the host does not meet, for a service that has no tree yet.
+// CheckRelations refuses packages whose relationships the host does not meet. It does not compare versions with those in use.
 func CheckRelations(ctx context.Context, s records.Service, next manifest.Debs) error {
 	system := Distro{Root: s.Root}
 	if len(next.Own) == 0 || !system.Dpkg() {

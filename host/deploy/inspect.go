@@ -22,7 +22,10 @@ func Inspect(ctx context.Context, l records.Local, name, image string) (in host.
 	if err != nil {
 		return in, err
 	}
-	next, err := s.Reachable(v, image)
+	next, err := s.Usable(v, image)
+	if err == nil && v.HasLeft(image) {
+		err = checkEarlier(l, s, v, image)
+	}
 	if err != nil {
 		return in, err
 	}

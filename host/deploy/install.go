@@ -105,7 +105,7 @@ func InstallOffer(ctx context.Context, l records.Local, o Offer) (err error) {
 		if needed {
 			defer os.RemoveAll(s.File(records.ScratchDir))
 			missing = append(missing, in)
-		} else if err := in.renewAlong(); err != nil {
+		} else if err := in.renewRecord(); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func RecordOf(proof staging.Proof, facts staging.Facts, name string) (records.Tr
 		return records.Tree{}, host.Refused("%s %s is built for %s, but this host is %s: build the package from programs for %[4]s", name, b.Version, b.Platform, here)
 	}
 	return records.Tree{Image: b.Image, Manifest: m.Services[block], Debs: m.Services[block].Debs,
-		Along: otherImages(facts, name)}, nil
+		Along: otherImages(facts, name), Signers: facts.Keys}, nil
 }
 
 func install(ctx context.Context, o Offer, missing []installation) error {

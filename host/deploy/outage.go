@@ -193,6 +193,7 @@ func release(ctx context.Context, l records.Local, s records.Service, v records.
 		return w, nil, err
 	}
 	w = switcher{Service: s, from: v.Current, companions: v.Companions, back: image == v.Origin}
+	w.descends = w.back
 	if w.back {
 		w.to, err = s.Tree(image)
 	} else {

@@ -23,7 +23,17 @@ import (
 
 // Switch implements host.Host. It first waits for a switch that is under way, until ctx ends.
 func Switch(ctx context.Context, l records.Local, name, image string) (host.Result, error) {
-	s := l.Service(name)
+	return switchTo(ctx, l, name, records.Intent{To: image})
+}
+
+// Return implements host.Host.
+func Return(ctx context.Context, l records.Local, name, image string) (host.Result, error) {
+	return switchTo(ctx, l, name, records.Intent{To: image, Return: true})
+}
+
+// switchTo completes the intent of a switch, and carries it out.
+func switchTo(ctx context.Context, l records.Local, name string, in records.Intent) (host.Result, error) {
+	s, image := l.Service(name), in.To
 	before, v, unlock, err := awaitSwitch(ctx, s)
 	if err != nil {
 		return host.Result{}, err
@@ -38,10 +48,17 @@ func Switch(ctx context.Context, l records.Local, name, image string) (host.Resu
 	case before.Intent != nil && before.Intent.To == image:
 		return host.Result{Failure: v.Failure}, nil // the result of the switch that this call waited for
 	}
-	if _, err := s.Reachable(v, image); err != nil {
+	if in.Return {
+		err = checkEarlier(l, s, v, image)
+	} else {
+		_, err = s.Reachable(v, image)
+	}
+	if err != nil {
 		return host.Result{}, err
 	}
-	in := records.Intent{From: v.Current.Image, To: image, Back: image == v.Kept, Member: l.Member}
+	in.From, in.Member = v.Current.Image, l.Member
+	in.Back = image == v.Kept && !in.Return
+	in.Leave = in.Back && v.Returned
 	if found := s.ReplacedLinks(v.Paths); len(found) > 0 && !in.Back && in.From != in.To {
 		return host.Result{}, host.Refused("%s", found[0])
 	}
@@ -109,6 +126,8 @@ func carryOut(ctx context.Context, s records.Service, v records.View, interrupte
 		return host.Result{}, fmt.Errorf("record the switch of %s, which was not stopped: %w", s.Name, err)
 	}
 	w := switcher{Service: s, Runner: r, from: v.Current, to: to, companions: v.Companions, back: v.Intent.Back, mayBeDown: interrupted || v.Intent.Back}
+	w.descends = v.Intent.Return || v.Intent.Back && !v.Intent.Leave
+	w.mayBeDown = w.mayBeDown || v.Intent.Return
 	ctx = context.WithoutCancel(ctx)
 	var failure error
 	swapped, restarted := v.Current.Image != v.Intent.From, w.watchRestart()
@@ -145,13 +164,14 @@ type switcher struct {
 	instance.Runner
 	from, to   records.Tree
 	companions []unit.Companion
-	back       bool
+	back       bool // the switch is a revert, which little may hinder
+	descends   bool // it leads to the older of the two trees
 	mayBeDown  bool // a failed stop may only mean that the service was down
 }
 
 // newer returns the manifest of the newer of the two trees. Its stop and before-rollback commands are used.
 func (w switcher) newer() manifest.Service {
-	if w.back {
+	if w.descends {
 		return w.from.Manifest
 	}
 	return w.to.Manifest
@@ -171,7 +191,7 @@ func (w switcher) stopAndSwap(ctx context.Context) (err error) {
 		return w.giveUp(ctx, fmt.Errorf("the healthy command succeeds while %s is stopped, so it does not check this unit's instance", w.to.Manifest.Unit),
 			"correct that command or "+w.EnvFile())
 	}
-	if w.back {
+	if w.descends {
 		if err := w.Run(ctx, w.newer(), manifest.BeforeRollback).Err(); err != nil {
 			return w.giveUp(ctx, err, "remove the cause")
 		}

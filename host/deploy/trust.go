@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"context"
-	"slices"
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/disk"
@@ -11,21 +10,10 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// TrustedKeys returns a service's keys after applying the stored and the offered key lists. changed is true if an
-// offered list made a difference.
-func TrustedKeys(s records.Service, a records.Adoption, offered []model.KeyList) (p staging.PinnedKeys, changed bool, err error) {
-	stored, err := disk.ReadOptional[[]model.KeyList](s.File(records.KeyListsFile))
-	if err != nil {
-		return p, false, err
-	}
-	p, err = staging.PinKeys(a.Keys, a.OwnKeys, slices.Concat(stored, offered))
-	return p, !slices.Equal(p.Lists, stored), err
-}
-
-// follow is like keys, and also stores the lists, so that a caller cannot undo a revocation by omitting its
+// follow is like TrustedKeys, and also stores the lists, so that a caller cannot undo a revocation by omitting its
 // list. It needs the install lock.
 func follow(s records.Service, a records.Adoption, offered []model.KeyList) (staging.PinnedKeys, error) {
-	p, changed, err := TrustedKeys(s, a, offered)
+	p, changed, err := s.TrustedKeys(a, offered)
 	if err == nil && changed {
 		err = disk.WriteJSON(s.File(records.KeyListsFile), p.Lists)
 	}

@@ -126,7 +126,7 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 	if err != nil {
 		return result, err
 	}
-	t, err := s.Reachable(v, image)
+	t, err := s.Usable(v, image)
 	if err != nil || t.Manifest.Commands[c] == "" {
 		return result, err
 	}

@@ -82,5 +82,6 @@ func (s Service) describe() (d host.Service, listed bool) {
 	if d.Installed, err = s.Installed(); err != nil {
 		d.Issues = append(d.Issues, err.Error())
 	}
+	d.Earlier = lists.Without(d.Installed, func(image string) bool { return !v.HasLeft(image) })
 	return d, true
 }

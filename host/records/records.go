@@ -72,6 +72,7 @@ type Adoption struct {
 type State struct {
 	Kept       string    `json:"kept,omitempty"`
 	Superseded []string  `json:"superseded,omitempty"` // images that were once kept for rollback
+	Returned   bool      `json:"returned,omitempty"`   // Kept is a later release than the current tree
 	Intent     *Intent   `json:"intent,omitempty"`
 	Failure    string    `json:"failure,omitempty"` // of the last switch
 	Killed     string    `json:"killed,omitempty"`  // see Service
@@ -104,6 +105,9 @@ type Intent struct {
 	To     string `json:"to"`
 	Back   bool   `json:"back,omitempty"`
 	Member string `json:"member,omitempty"` // for a helper that resumes the switch on its own
+	// Return is set if To is an earlier release, and Leave if the switch takes such a return back.
+	Return bool `json:"return,omitempty"`
+	Leave  bool `json:"leave,omitempty"`
 }
 
 // Tree describes a tree. It is written last, so a tree without it is incomplete.
@@ -115,6 +119,8 @@ type Tree struct {
 	Debs       manifest.Debs    `json:"debs,omitzero"` // the Debian packages that the files come from, if known
 	// Along has the images of the package's other services, by name.
 	Along map[string]string `json:"along,omitempty"`
+	// Signers are the trusted keys that had signed its package. A tree from before release 1.8 has none.
+	Signers []string `json:"signers,omitempty"`
 }
 
 // Service is the directory of one service.
@@ -283,10 +289,11 @@ func (s Service) View() (v View, err error) {
 func (st State) At(current string) State {
 	switch in := st.Intent; {
 	case in == nil || in.To != current || in.From == in.To:
-	case in.Back:
+	case in.Back && !in.Leave:
 		st.Kept = ""
-	case st.Kept != in.From:
+	default:
 		st = st.Keeping(in.From)
+		st.Returned = in.Return
 	}
 	return st
 }
@@ -294,10 +301,10 @@ func (st State) At(current string) State {
 // Keeping returns the state with image as the tree kept for rollback. The previously kept tree is marked as
 // superseded.
 func (st State) Keeping(image string) State {
-	if st.Kept != "" && st.Kept != image {
+	if st.Kept != "" && st.Kept != image && !slices.Contains(st.Superseded, st.Kept) {
 		st.Superseded = append(slices.Clone(st.Superseded), st.Kept)
 	}
-	st.Kept = image
+	st.Kept, st.Returned = image, false
 	return st
 }
 
@@ -338,8 +345,9 @@ func (s Service) MayFollow(v View, image string, m manifest.Service) error {
 	if err := manifest.MayFollow(m.Version, m.From, v.Current.Manifest.Version); err != nil {
 		return host.Refused("%s: %v", s.Name, err)
 	}
-	if slices.Contains(v.Superseded, image) {
-		return host.Refused("this build of %s %s ran on this host before and was superseded: to return to its files, change the manifest (its timeout, for instance) and build a new package", s.Name, m.Version)
+	if slices.Contains(v.Superseded, image) && manifest.SameVersion(m.Version, v.Current.Manifest.Version) {
+		return host.Refused("this build of %s %s ran on this host before and was superseded: to return to its files, "+
+			"change the manifest (its timeout, for instance) and build a new package", s.Name, m.Version)
 	}
 	return nil
 }

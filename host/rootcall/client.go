@@ -106,7 +106,7 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		q.Limit = max(min(q.Limit, time.Until(deadline)), 1)
 	}
 	wait := q.Limit + answerGrace
-	if slices.Contains([]Operation{OpSwitch, OpResume, OpStop, OpStart, OpOutage}, q.Operation) {
+	if slices.Contains([]Operation{OpSwitch, OpReturn, OpResume, OpStop, OpStart, OpOutage}, q.Operation) {
 		wait += limit // the deadline limits only the wait for another switch, so add the time for this switch
 	}
 	conn.SetDeadline(time.Now().Add(wait))
@@ -123,7 +123,7 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		return a, model.Problemf(model.Unavailable, "the root helper did not answer (%v): see `journalctl -u theseus-service-helper`", err)
 	case a.Level < oldestLevel: // see Request.Attempt
 		return Response{}, host.Refused("the root helper is older than release 1.7: %s", host.UpdateHelper)
-	case a.Error != "" && a.Level < wayBackLevel && slices.Contains([]Operation{OpAttempt, OpOutage, OpDeleteBackups}, q.Operation):
+	case a.Error != "" && a.Level < wayBackLevel && slices.Contains([]Operation{OpAttempt, OpOutage, OpReturn, OpDeleteBackups}, q.Operation):
 		return a, host.Refused("the root helper is older than theseusd: %s", host.UpdateHelper)
 	case a.Kind != "":
 		return a, model.Problemf(a.Kind, "%s", a.Error)

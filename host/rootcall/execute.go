@@ -105,6 +105,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		}
 	case OpSwitch:
 		a.Result, err = deploy.Switch(ctx, local, q.Services[0], q.Image)
+	case OpReturn:
+		a.Result, err = deploy.Return(ctx, local, q.Services[0], q.Image)
 	case OpResume:
 		a.Result, err = deploy.Resume(ctx, local, q.Services[0])
 	case OpPrune:

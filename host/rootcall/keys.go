@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/host/deploy"
 	hostpatch "github.com/theseusd/theseus/host/patch"
 	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/internal/lists"
@@ -49,11 +48,11 @@ func (c Client) RelayKeys(ctx context.Context, keyLists []model.KeyList) (issues
 
 func (c Client) relayKeys(ctx context.Context, s records.Service, a records.Adoption, member staging.Trust, keyLists []model.KeyList) error {
 	remedy := s.PinAgain()
-	p, changed, err := deploy.TrustedKeys(s, a, keyLists)
+	p, changed, err := s.TrustedKeys(a, keyLists)
 	if err == nil && changed {
 		if _, failure := c.onService(ctx, s.Name, Request{Operation: OpKeys, Lists: keyLists}); failure != nil {
 			remedy = "this host has not received the latest key list, because " + failure.Error()
-			p, _, err = deploy.TrustedKeys(s, a, nil)
+			p, _, err = s.TrustedKeys(a, nil)
 		}
 	}
 	if err != nil {

@@ -46,6 +46,7 @@ const (
 	OpKeys    Operation = "keys"
 	OpRun     Operation = "run"
 	OpSwitch  Operation = "switch"
+	OpReturn  Operation = "return"
 	OpResume  Operation = "resume"
 	OpPrune   Operation = "prune"
 	OpAttempt Operation = "attempt"

@@ -145,6 +145,15 @@ func (c Client) Switch(ctx context.Context, service, image string) (host.Result,
 	return a.Result, err
 }
 
+func (c Client) Return(ctx context.Context, service, image string) (host.Result, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpReturn, Image: image})
+	return a.Result, err
+}
+
+func (c Client) Affordable(service string, images []string) ([]string, error) {
+	return deploy.Affordable(c.local.Local, service, images)
+}
+
 func (c Client) Resume(ctx context.Context, service string) (host.Result, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpResume})
 	return a.Result, err

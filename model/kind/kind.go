@@ -71,7 +71,7 @@ func LeftDown(up *model.Upgrade, row model.Progress, m model.Member) (services [
 // StoresPackage reports whether the members store a package file for the run that archive a describes.
 func StoresPackage(a model.Archive) bool {
 	k := OfArchive(a)
-	return k.HasPackage || k.StoresFile(a)
+	return k.HasPackage && !a.Return || k.StoresFile(a)
 }
 
 // Dispatched reports whether each host of a run begins as soon as its groups allow; see model/spec/dispatch.go. up may be nil.

@@ -17,7 +17,7 @@ var ServiceUpgrade = spec.Kind{
 	ID: "service-upgrade", Level: 7,
 	Marks:   func(a model.Archive) bool { return a.OfServices() && !a.Restart },
 	Traits:  spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
-	Answers: ServiceAnswers{spec.Basic{Title: UpgradeTitle}},
+	Answers: ServiceAnswers{spec.Basic{Title: serviceTitle}},
 	Phrases: spec.Phrases{
 		Check: "the checks", OwnCheck: "its trial run", Checks: "all checks",
 		Rollback:        "every host is reverted to its previous version, one at a time",
@@ -26,9 +26,16 @@ var ServiceUpgrade = spec.Kind{
 			Rollback: spec.Offer("theseus system upgrade rollback", "every host is reverted to its previous version"),
 			Complete: Self.Choices.Complete,
 			Stop:     Self.Choices.Stop,
-			Discard:  Self.Choices.Discard,
+			Discard:  spec.Offer("theseus system upgrade unstage", "delete this upgrade"),
 		},
 	},
+}
+
+func serviceTitle(a model.Archive) string {
+	if a.Return {
+		return "return to " + a.Title()
+	}
+	return UpgradeTitle(a)
 }
 
 // Ships reports whether an archive is a package of services.

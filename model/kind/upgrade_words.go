@@ -10,6 +10,9 @@ import (
 )
 
 func (ServiceAnswers) Subject(a model.Archive, from, to string) string {
+	if a.Return {
+		return "the return of " + a.Service + " from " + from + " to " + to
+	}
 	return "the upgrade of " + a.Service + " from " + from + " to " + to
 }
 
@@ -26,7 +29,7 @@ func (ServiceAnswers) Start(a model.Archive) string {
 }
 
 func (ServiceAnswers) Complete(a model.Archive) string {
-	return Self.Name(a) + " cannot be rolled back any more"
+	return "the " + serviceTitle(a) + " cannot be rolled back any more"
 }
 
 func (ServiceAnswers) Step(up *model.Upgrade, row model.Progress, u spec.Unit) string {

@@ -19,6 +19,9 @@ func Refusal(a model.Archive, service, platform string, in model.Instance) strin
 	if in.Registered {
 		return fmt.Sprintf("%s is registered there, so its files belong to the package manager: use `theseus host patch`, or release and adopt it", service)
 	}
+	if a.Return {
+		return returnRefusal(*b, in)
+	}
 	if b.Platform != "" && b.Platform != platform {
 		return fmt.Sprintf("the files of %s are for %s, but the host is %s: build the package from files for that platform", service, b.Platform, platform)
 	}

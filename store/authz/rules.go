@@ -182,6 +182,7 @@ func ofServices() map[fsm.Op]rule {
 		fsm.OpUpgradePoint:    by(everyMember()), // any host may be the first to see the new version lead
 		fsm.OpUpgradeApprove:  by(user()),
 		fsm.OpServiceRestart:  by(user()).upTo(dataLimit),
+		fsm.OpServiceReturn:   by(user()).upTo(dataLimit),
 		fsm.OpUpgradeRecall:   by(everyMember()), // may be proposed on behalf of a member whose store has stopped
 		fsm.OpServicePrepare:  by(everyMember()), // a host requests it, and the leader records the results
 		fsm.OpServiceFinalize: onlyBy(leader()),

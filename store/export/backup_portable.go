@@ -23,6 +23,7 @@ func atLevel12(u model.Upgrade) model.Upgrade {
 	u.StartedBy, u.Result, u.Kept = "", nil, nil
 	u.Archive.Confirmed, u.Outage, u.Events = nil, nil, nil
 	u.Stood, u.Standing = 0, false
+	u.Archive.Return = false
 	u.Members = slices.Clone(u.Members)
 	for i := range u.Members {
 		u.Members[i].Host = nil

@@ -213,6 +213,9 @@ func endAttempt(e entry, a model.Attempt, failure *model.AttemptFailure, unchang
 	if err == nil && b.observesOutages && hasJob && !unchanged {
 		err = passContractPoint(e, j, a.Cluster)
 	}
+	if err == nil && !unchanged {
+		err = noteAttempt(e, a, j)
+	}
 	if err != nil {
 		return err
 	}

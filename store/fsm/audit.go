@@ -262,6 +262,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpUpgradeClear:    in(model.AuditUpgrade, func(c UpgradeRef) string { return c.Note }),
 		OpUpgradeApprove:  in(model.AuditUpgrade, func(c UpgradeApprove) string { return c.Note }),
 		OpServiceRestart:  in(model.AuditUpgrade, func(c ServiceRestart) string { return c.Note }),
+		OpServiceReturn:   in(model.AuditUpgrade, func(c ServiceRestart) string { return c.Note }),
 		OpJobMake:         in(model.AuditWork, func(c JobMake) string { return fmt.Sprintf("made job %s (%s)", c.Action, c.ID) }),
 		OpJobTrigger:      in(model.AuditWork, wordsOfJob),
 		OpJobCancel:       in(model.AuditWork, wordsOfJob),

@@ -38,6 +38,9 @@ func park(e entry, u model.Upgrade) error {
 		if err := passPoints(e, &u); err != nil {
 			return err
 		}
+		if err := noteRelease(e, &u); err != nil {
+			return err
+		}
 	}
 	if err := leaveMigrations(e, &u); err != nil {
 		return err

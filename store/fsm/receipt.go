@@ -118,6 +118,32 @@ func (p Past) ReceiptCA(run string) (string, error) {
 	return kept.CA, err
 }
 
+// EachReceipt visits the kept receipts that were added at or after a time, newest first.
+func (p Past) EachReceipt(since string, visit func(model.SignedReceipt) error) error {
+	c := p.tx.Bucket(bucketEvidence).Cursor()
+	for key, raw := c.Last(); key != nil; key, raw = c.Prev() {
+		at, subject := evidence.SplitKey(key)
+		if !strings.HasPrefix(subject, evidence.ReceiptSubject) {
+			continue
+		}
+		if at < since {
+			return nil
+		}
+		var kept evidence.Receipt
+		if err := decodeRecord(bucketEvidence, key, raw, &evidence.Record{Receipt: &kept}); err != nil {
+			return err
+		}
+		whole, err := evidence.Unpack(kept.Signed, kept.Packed)
+		if err != nil {
+			return err
+		}
+		if err := visit(whole); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // KeptRun returns the whole ID of the newest run that has a kept receipt and this short ID, or else "".
 func (p Past) KeptRun(short string) string {
 	c := p.tx.Bucket(bucketEvidence).Cursor()

@@ -213,7 +213,7 @@ func (v *View) Archives() ([]string, error) {
 	}
 	parked, err := v.Parked()
 	for _, u := range parked {
-		if !slices.Contains(known, u.Archive.Digest) {
+		if kind.StoresPackage(u.Archive) && !slices.Contains(known, u.Archive.Digest) {
 			known = append(known, u.Archive.Digest)
 		}
 	}

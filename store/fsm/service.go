@@ -71,7 +71,7 @@ type ServiceBackup struct {
 	Note   string              `json:"note"`
 }
 
-// ServiceRestart stages and starts a rolling restart, which has no package.
+// ServiceRestart stages and starts a rolling restart or a return, which have no package file.
 type ServiceRestart struct {
 	Upgrade model.Upgrade `json:"upgrade"`
 	Beside  []string      `json:"beside,omitempty" level:"9"` // as in HostsStart
@@ -88,6 +88,7 @@ func serviceOps() map[Op]op {
 		OpUpgradeRecall:   with(recallUpgrade, UpgradeMember{ID: "sample"}).from(serviceLevel),
 		OpServiceBackup:   with(noteServiceBackup, ServiceBackup{ID: "sample"}).from(serviceLevel),
 		OpServiceRestart:  with(restartService, ServiceRestart{}).from(serviceLevel),
+		OpServiceReturn:   with(returnService, ServiceRestart{}).from(WayBackLevel),
 		OpServicePrepare:  with(stepPreparation, ServicePrepare{}).from(8),
 		OpServiceFinalize: with(noteFinalize, ServiceFinalize{ID: "sample"}).from(8),
 	}
@@ -205,6 +206,9 @@ func markCompleted(e entry, id, note string) error {
 			return err
 		}
 		if err := passPoints(e, u); err != nil {
+			return err
+		}
+		if err := noteRelease(e, u); err != nil {
 			return err
 		}
 		return changeCluster(e, func(cluster *model.Cluster) error {

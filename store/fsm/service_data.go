@@ -83,7 +83,7 @@ func settleOwed(e entry, a model.Attempt) error {
 func forgetDropped(e entry, u *model.Upgrade) error {
 	v := NewView(e.tx)
 	d, err := v.ServiceData()
-	if err != nil || len(d.Owed) == 0 || !kind.Of(u).HasPackage {
+	if err != nil || len(d.Owed) == 0 || !kind.StoresPackage(u.Archive) {
 		return err
 	}
 	estate, err := v.estate()

@@ -170,6 +170,16 @@ func beginRun(e entry, c UpgradeStart) error {
 		if err := recordRequired(e, u); err != nil {
 			return err
 		}
+		if u.Archive.Return {
+			if err := beginReturn(e, u); err != nil {
+				return err
+			}
+		}
+		if u.Runs == 0 {
+			if err := noteOrigin(e, u); err != nil {
+				return err
+			}
+		}
 		u.Result = nil
 		u.Runs++
 		if u.Runs == 1 || b.historyPerRun {
@@ -397,9 +407,14 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 		return err
 	}
 	before := positionOf(&u, member)
-	ended := u.Ended
+	ended, irreversible := u.Ended, irreversibleStep(&u)
 	if err := change(&u); err != nil {
 		return err
+	}
+	if step := irreversibleStep(&u); step != irreversible && step != "" {
+		if err := noteIrreversible(e, &u, step); err != nil {
+			return err
+		}
 	}
 	if u.Ended != ended && u.Ended != "" {
 		if err := keepResult(e, &u); err != nil {

@@ -23,7 +23,7 @@ func Scenario(cluster model.Cluster) *Commands {
 	}
 	for _, part := range []func(before int) []fsm.Command{scenarioBegin(cluster), scenarioRestore, scenarioRecords, scenarioLarge(cluster), scenarioForward, scenarioBack, needs(fsm.OpUpgradeUnfit, scenarioUnfit),
 		needs(fsm.OpRunStart, scenarioRun), needs(fsm.OpJobUndo, scenarioUndo), needs(fsm.OpUpgradeSoak, scenarioSoak), scenarioData, needs(fsm.OpUpgradePass, scenarioServices), needs(fsm.OpServiceFinalize, scenarioFinalize),
-		needs(fsm.OpAttemptBegin, scenarioAttempts), needs(fsm.OpOutagePlan, scenarioOutage),
+		needs(fsm.OpAttemptBegin, scenarioAttempts), needs(fsm.OpOutagePlan, scenarioOutage), needs(fsm.OpServiceReturn, scenarioReturn),
 		needs(fsm.OpHostsStart, func(int) []fsm.Command { return scenarioHosts(cluster.Level) }),
 		scenarioLate, scenarioJobs, scenarioActs, scenarioUsers, scenarioMembers, scenarioNotices, scenarioCare} {
 		for _, one := range part(len(c.entries)) {

@@ -46,6 +46,19 @@ func scenarioServices(int) []fsm.Command {
 	})
 }
 
+// scenarioReturn is a return to an earlier release, on an operator's word. It is stopped before its first turn.
+func scenarioReturn(int) []fsm.Command {
+	const id, name = "return", "kv"
+	to := model.Archive{Digest: id, Version: scenarioOld, Service: name, Return: true,
+		Services: []model.ServiceBuild{{Name: name, Version: scenarioOld, Image: "sha256:baseline"}}}
+	up := model.Upgrade{ID: id, Archive: to, Phase: model.PhaseStaged, Options: model.Options{Ignore: []string{model.IgnoreData}},
+		Members: []model.Progress{{ID: "n1", Service: name, Step: model.StepWaiting, From: scenarioNew, Image: "sha256:tree"}}}
+	return []fsm.Command{
+		fsm.New(fsm.OpServiceReturn, fsm.ServiceRestart{Upgrade: up, Note: "return"}),
+		fsm.New(fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id}), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: id}),
+	}
+}
+
 // scenarioFinalize is an upgrade of a service with the commands rank, prepare and finalize. Its unprepare command is
 // still pending at the end.
 func scenarioFinalize(int) []fsm.Command {

@@ -173,6 +173,9 @@ func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
 	r.ClusterFrom = got.ClusterFrom
 	r.Fronts = orNil(s.Fronts)
+	for _, image := range s.Earlier {
+		r.Earlier = append(r.Earlier, model.ShortImage(image))
+	}
 	if s.Held {
 		r.Hold = &s.Hold
 	}

@@ -32,6 +32,11 @@ const (
 func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, up *model.Upgrade,
 	o StartRequest, e Extent) (model.Options, []model.Finding, error) {
 	options, found := CheckAgainstRecords(p, up, c.Cluster.Voters(), o)
+	ofReturn, err := ReturnFindings(c.Records, p, up, options)
+	if err != nil {
+		return options, nil, err
+	}
+	found = append(found, ofReturn...)
 	if e != OnlyRecords && !InProgress(up) {
 		restart, err := Restarting(c.Records)
 		if err != nil {

@@ -39,7 +39,7 @@ func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []stri
 		check = reversibleAfterRestore
 	}
 	if changes, err := check(p, up); !changes || err != nil {
-		return err
+		return s.withReturns(p, up, err)
 	}
 	if err := s.refuseSilentHosts(ctx, p, up, restored); err != nil {
 		return err
@@ -67,13 +67,13 @@ func (s *Service) RollbackIgnoring(ctx context.Context, by string, ignore []stri
 func (s *Service) refuseEnded(ctx context.Context, p ledger.Picture, err error) error {
 	release := p.OrRelease(p.Default())
 	if model.KindOf(err) == model.NotFound && release != nil && release.Completed {
-		return report.RefuseCompleted(release)
+		return s.withReturns(p, release, report.RefuseCompleted(release))
 	}
 	past, err := s.completedEarlier(ctx, err)
 	if err != nil {
 		return err
 	}
-	return report.RefuseCompleted(past)
+	return s.withReturns(p, past, report.RefuseCompleted(past))
 }
 
 // refuseRisks refuses a rollback whose undo may drop writes, or has no copy, unless the operator ignores that. The

@@ -47,6 +47,11 @@ func (r *Runner) carriedByService(p ledger.Picture, name string) (c fsm.JobMigra
 		if m := up.Archive.Migration(name); m.AtStart {
 			return c, true, refuseAtStart(*m)
 		}
+		for _, open := range p.Namesakes(up.Archive) {
+			if open.Archive.Return && open.Status() == "working" {
+				return c, true, model.Problemf(model.Conflict, "%s cannot run during %s", name, kind.Of(open).Name(open.Archive))
+			}
+		}
 		if c, ok := repeatPast(p, &up, *up.Archive.Migration(name)); ok {
 			return c, true, refuseServing(p, c)
 		}

@@ -34,7 +34,7 @@ func (a *Agent) Unpack(ctx context.Context, archive model.Archive) []string {
 
 func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 	services, err := a.Host.Services(ctx)
-	if err != nil || !kind.OfArchive(archive).HasPackage {
+	if err != nil || !kind.StoresPackage(archive) {
 		return err
 	}
 	if !slices.ContainsFunc(services, func(s host.Service) bool { return archive.Build(s.Name) != nil }) {
@@ -46,7 +46,8 @@ func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 	}
 	missing := func(s host.Service) bool {
 		b := archive.Build(s.Name)
-		return b != nil && !slices.Contains(s.Installed, b.Image)
+		// The host verifies an earlier tree again, and repairs it.
+		return b != nil && (!slices.Contains(s.Installed, b.Image) || slices.Contains(s.Earlier, b.Image))
 	}
 	if !slices.ContainsFunc(services, missing) {
 		return nil
@@ -126,7 +127,7 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 		if image = b.Image; image == s.Image {
 			return nil
 		}
-		if err := manifest.MayFollow(b.Version, b.From, s.Version); err != nil {
+		if err := manifest.MayFollow(b.Version, b.From, s.Version); err != nil && !up.Archive.Return {
 			return err
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -68,6 +70,11 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 				s.Version = m.Version
 			}
 		}
+		releases, err := fsm.Find(a.Records, (*fsm.View).ServiceReleases, name)
+		if err != nil {
+			return nil, err
+		}
+		s.Earlier = service.EarlierReleases(releases, p.Members)
 		all = append(all, s)
 	}
 	return all, nil

@@ -14,7 +14,7 @@ import (
 
 // migrationFindings returns the findings about the data of a run's services. up has the rows of the coming start.
 func migrationFindings(p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
-	if !kind.Of(up).HasPackage {
+	if !kind.StoresPackage(up.Archive) {
 		return nil
 	}
 	for _, o := range service.DroppedMigrations(up, p.Members, p.ServiceData.Owed) {

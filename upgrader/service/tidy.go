@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model/manifest"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -122,7 +123,11 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 	if err != nil || p.Staging != nil {
 		return err
 	}
-	keep := []string{s.Image, s.Kept, j.Undrain}
+	keep, err := a.earlierTrees(s)
+	if err != nil {
+		return fmt.Errorf("old trees of %s are not removed: %w", s.Name, err)
+	}
+	keep = append(keep, s.Image, s.Kept, j.Undrain)
 	for _, prep := range p.Preparations {
 		if prep.Service == s.Name {
 			keep = append(keep, prep.Image)
@@ -162,4 +167,18 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		return nil
 	}
 	return a.Host.Prune(ctx, s.Name, keep)
+}
+
+// earlierTrees returns the images of the completed releases whose trees this host goes on keeping.
+func (a *Agent) earlierTrees(s host.Service) (images []string, err error) {
+	releases, err := fsm.Find(a.Records, (*fsm.View).ServiceReleases, s.Name)
+	for _, r := range releases {
+		if b := r.Archive.Build(s.Name); b != nil && slices.Contains(s.Earlier, b.Image) && !slices.Contains(images, b.Image) {
+			images = append(images, b.Image)
+		}
+	}
+	if err != nil || len(images) < 2 {
+		return images, err
+	}
+	return a.Host.Affordable(s.Name, images)
 }

@@ -134,7 +134,11 @@ func (t *turn) switchTree(ctx context.Context) error {
 	if err := t.Save(); err != nil && t.Journal.Failure == "" { // a revert must not depend on this write
 		return err
 	}
-	err = step.AtCrashPoint("service-switch", func() error { return step.ResultError(t.Host.Switch(ctx, s.Name, t.target)) })
+	switchTo := t.Host.Switch
+	if t.Upgrade.Archive.Return && t.target == t.Image && t.target != s.Image {
+		switchTo = t.Host.Return
+	}
+	err = step.AtCrashPoint("service-switch", func() error { return step.ResultError(switchTo(ctx, s.Name, t.target)) })
 	t.Monitor.Forget(s.Name)
 	return step.FinalIfRefused(err)
 }

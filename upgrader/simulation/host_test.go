@@ -151,6 +151,12 @@ func (h fakeHost) Switch(ctx context.Context, service, image string) (host.Resul
 	return h.Resume(h.ctx, service)
 }
 
+func (h fakeHost) Return(ctx context.Context, service, image string) (host.Result, error) {
+	return h.Switch(ctx, service, image)
+}
+
+func (fakeHost) Affordable(_ string, images []string) ([]string, error) { return images, nil }
+
 func (h fakeHost) Resume(ctx context.Context, service string) (host.Result, error) {
 	return host.Result{}, h.with(ctx, service, func(in *instance) {
 		if in.intent != "" {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,6 +27,18 @@ func Flags(f *pflag.FlagSet) OptionReader { return upgradeFlags(f, false) }
 
 // StartFlags defines Flags plus the scheduling flags.
 func StartFlags(f *pflag.FlagSet) OptionReader { return upgradeFlags(f, true) }
+
+// ReturnFlags defines the few options of a return to an earlier release.
+func ReturnFlags(f *pflag.FlagSet) OptionReader {
+	var options []option.Option
+	for _, o := range option.Table {
+		if slices.Contains([]string{"on", "exclude", "probation", "soak"}, o.Flag) {
+			defineFlag(f, o, "with --to: "+o.Help)
+			options = append(options, o)
+		}
+	}
+	return readerOf(f, options)
+}
 
 func upgradeFlags(f *pflag.FlagSet, scheduling bool) OptionReader {
 	var options []option.Option

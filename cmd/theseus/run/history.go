@@ -2,7 +2,10 @@ package run
 
 import (
 	"cmp"
+	"encoding/json"
 	"io"
+	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,17 +18,49 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/legacy"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 // HistoryCommand returns `theseus system upgrade history`.
 func HistoryCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("history [ID]", "List past upgrades, patches and other runs, or show one in full", 0, 1, func(c *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return a.Read(c, table.Of(historyTable), "system/upgrade/history")
+	c := cli.Leaf("history [NAME | ID]", "List past upgrades, patches and other runs, or show one in full", 0, 1, nil)
+	c.Long = c.Short + `.
+
+It lists the last twenty runs. With the name of a package or with --since, it goes
+as far back as the receipts do. For a service, it marks the versions that
+"theseus system upgrade rollback NAME --to VERSION" can return to.`
+	var since string
+	cli.TextVar(c.Flags(), &since, "since", "only the runs that have ended since this `TIME`, such as 2027-01-05 or 30d")
+	cli.OwnVariable(c.Flags().Lookup("since"))
+	c.RunE = func(c *cobra.Command, args []string) error {
+		query := url.Values{}
+		if since != "" {
+			query.Set("since", since)
 		}
-		return a.Read(c, table.Of(pastTable), client.Path("system", "upgrade", "history", args[0]))
-	})
+		return a.With(c, func(api *client.Client) error {
+			var raw json.RawMessage
+			var notRun error
+			if len(args) > 0 {
+				_, notRun = api.Read(c.Context(), client.Path("system", "upgrade", "history", args[0]), nil, &raw)
+				if notRun == nil {
+					return a.Show(c, raw, table.Of(pastTable))
+				}
+				if !cli.Answered("", http.StatusNotFound)(notRun) || !target.IsPackage(args[0]) {
+					return notRun
+				}
+				query.Set("name", args[0])
+			}
+			if _, err := api.Read(c.Context(), "system/upgrade/history", query, &raw); err != nil {
+				return err
+			}
+			if notRun != nil && since == "" && strings.TrimSpace(string(raw)) == "[]" {
+				return notRun
+			}
+			return a.Show(c, raw, table.Of(historyTable))
+		})
+	}
+	return c
 }
 
 // HistoryEntry holds the details of an ended run that the tables show.
@@ -67,7 +102,12 @@ func pastView(p view.Past) View { return ViewOf(client.Upgrade{Restart: p.Restar
 
 func historyTable(w io.Writer, all []view.Past) {
 	mixed := slices.ContainsFunc(all, func(p view.Past) bool { return !pastView(p).Traits().Upgrade })
-	table.Head(w, "ID", table.WideUnless(mixed, "RUN"), "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
+	head := []string{"ID", table.WideUnless(mixed, "RUN"), "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY"}
+	marks := slices.ContainsFunc(all, func(p view.Past) bool { return len(p.CanReturnTo) > 0 })
+	if marks {
+		head = append(head, "CAN RETURN TO")
+	}
+	table.Head(w, append(head, "REASON")...)
 	for _, p := range all {
 		t := pastView(p).Traits()
 		from, to := strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), cmp.Or(p.ToLabel, p.To)
@@ -84,8 +124,11 @@ func historyTable(w io.Writer, all []view.Past) {
 		if !t.Versioned && !table.Wide(w) {
 			reason = table.Cut(reason, 60)
 		}
-		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took,
-			cmp.Or(p.OrderedBy, p.By), reason)
+		row := []string{ShownID(w, p.ID), t.Noun, from, to, outcomeText(p), table.Seconds(p.Started), p.Took, cmp.Or(p.OrderedBy, p.By)}
+		if marks {
+			row = append(row, cmp.Or(strings.Join(p.CanReturnTo, ", "), "-"))
+		}
+		table.Row(w, append(row, reason)...)
 	}
 }
 

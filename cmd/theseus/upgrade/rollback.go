@@ -30,12 +30,32 @@ If migrated data would stay as it is, the command warns first, and asks a termin
 After an offline migration of a service, all instances stop, the data is copied,
 and the migration's undo runs. If the service has been started since the backup,
 the undo may drop writes. A terminal is then asked first; elsewhere the rollback
-needs --ignore writes.` + nameHelp
+needs --ignore writes.
+
+With --to, a service returns to an earlier release, also after the completion.
+That changes only code, and is refused if the data may no longer fit.
+"theseus system upgrade history NAME" marks the versions.` + nameHelp
 	ignoring := c.Flags().StringSlice("ignore", nil, "accept a `risk`: writes (the undo may drop them), "+
-		"backup (it runs even without a copy), or data (you have restored it, so no undo runs)")
+		"backup (it runs even without a copy), or data (you have restored it, so no undo runs); with --to: data, or the name of a soft finding")
 	cli.OwnVariable(c.Flags().Lookup("ignore"))
 	wait := cli.MaxWait(c.Flags())
-	c.RunE = func(c *cobra.Command, _ []string) (err error) {
+	var version string
+	cli.TextVar(c.Flags(), &version, "to", "return a service to this earlier `VERSION`")
+	cli.OwnVariable(c.Flags().Lookup("to"))
+	options := run.ReturnFlags(c.Flags())
+	c.RunE = func(c *cobra.Command, args []string) error {
+		o, err := options(c)
+		switch {
+		case err != nil:
+			return err
+		case version != "" && len(args) == 0:
+			return cli.Usage(c, errors.New("--to needs the name of the service's package, as in: rollback shop --to 1.4.1"))
+		case version != "":
+			o.Ignore = *ignoring
+			return wait(c, func() error { return returnService(a, c, args[0], version, o) })
+		case slices.ContainsFunc(o.Names(), c.Flags().Changed):
+			return cli.Usage(c, errors.New("--on, --exclude, --probation and --soak need --to: a rollback keeps the options of its upgrade"))
+		}
 		var ignore []string
 		if c.Flags().Changed("ignore") {
 			if ignore, err = model.ParseRollbackIgnore(strings.Join(*ignoring, ",")); err != nil {
@@ -65,6 +85,22 @@ needs --ignore writes.` + nameHelp
 		})
 	}
 	return c
+}
+
+// returnService starts a return to an earlier release, and follows it.
+func returnService(a *cli.App, c *cobra.Command, name, version string, o client.RunOptions) error {
+	return a.With(c, func(api *client.Client) error {
+		u, err := api.ReturnService(c.Context(), name, version, o)
+		switch {
+		case err != nil:
+			return cli.GaveUp(c.Context(), err, "the return may have been started: see theseus run list")
+		case u.ID == "":
+			return a.Tell(nil, "the hosts run %s already: nothing was changed", version)
+		case u.RollBack != "": // the open upgrade has come from that version
+			return followRollback(a, c, api.ForUpgrade(u.Archive), u.Transcript)
+		}
+		return run.FollowStarted(a, c, api, u)
+	})
 }
 
 // confirmRollback asks a terminal about the migrated data that would stay, and about the risks of an undo that the flag

@@ -181,6 +181,12 @@ func (h fakeHost) Switch(_ context.Context, _, image string) (host.Result, error
 	return h.start()
 }
 
+func (h fakeHost) Return(ctx context.Context, service, image string) (host.Result, error) {
+	return h.Switch(ctx, service, image)
+}
+
+func (fakeHost) Affordable(_ string, images []string) ([]string, error) { return images, nil }
+
 func (h fakeHost) Resume(context.Context, string) (host.Result, error) {
 	defer h.lock()()
 	if h.intent == "" {

@@ -32,4 +32,6 @@ type Past struct {
 	// FromLabel and ToLabel are for display; see service.Labels.
 	FromLabel string `json:"from-label,omitempty"`
 	ToLabel   string `json:"to-label,omitempty"`
+	// CanReturnTo holds those of its versions that the service can return to. It is set only in the history of one name.
+	CanReturnTo []string `json:"can-return-to,omitempty"`
 }

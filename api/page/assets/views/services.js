@@ -2,13 +2,14 @@
 import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Act } from "../parts/act.js";
+import { linkTo } from "../parts/actions.js";
 import { Icon } from "../parts/icon.js";
 import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
 import { useOpenRuns } from "../parts/run.js";
 import { On, optionsIn } from "../parts/start.js";
 import { useRead } from "../read.js";
-import { barsOthers, healthOf, labelOf, stateWord } from "../services.js";
+import { barsOthers, healthOf, labelOf, naming, stateWord } from "../services.js";
 
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
@@ -27,6 +28,7 @@ export function Services({ seen, session }) {
           <tbody>${service.Members.map((host) => html`<${Host} key=${host.Name} host=${host} />`)}</tbody>
         </table>
         ${runsOf(service).map((run) => html`<${OpenRun} key=${run.ID} run=${run} />`)}
+        ${service.Earlier && html`<${Earlier} service=${service} session=${session} />`}
       <//>`)}</div>`;
 }
 
@@ -34,6 +36,27 @@ const OpenRun = ({ run }) => html`<p class="note" data-run=${run.ID}>
   <a href=${run.Kind === "service-upgrade" ? `#/upgrade/${run.ID}` : "#/estate"}>${run.Title}</a>: <b>${stateWord(run.State)}</b>,
   ${" "}${run.Done} of ${run.Hosts.length} done, by ${run.OrderedBy}. <${Prose} plain text=${run.Detail} />
 </p>`;
+
+function Earlier({ service, session }) {
+  return html`<details open>
+    <summary>Earlier releases of ${service.Name}</summary>
+    ${service.Earlier.map((release) => html`<p key=${release.Version} class="note">
+      <b>${release.Version}</b>${" "}
+      ${release.Refusal ? html`<${Prose} text=${release.Refusal} />` : session.may("operator") && html`<${GoBack} release=${release} session=${session} />`}
+    </p>`)}
+  </details>`;
+}
+
+function GoBack({ release, session }) {
+  const { Package: name, Version: version } = release;
+  const run = async () => {
+    const profile = await session.client.send("POST", `system/upgrade/rollback?to=${encodeURIComponent(version)}`, undefined, naming(name));
+    if (profile?.Params) location.assign(linkTo(profile.Params));
+  };
+  return html`<${Act} label="Go back to ${name} ${version}" title="Go back to ${name} ${version}?" run=${run}>
+    <p>One host at a time returns to the files that it has kept. The data stays as it is, and no migration runs.</p>
+  <//>`;
+}
 
 const versionOf = (host) => labelOf(host.Version, host.DebVersion);
 

@@ -1,0 +1,105 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/browser"
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+func TestService_ReturnsToEarlierRelease(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, func(p *lab.Plan) { p.TrustedKey, p.Prepare = "", lab.WithServices })
+	ctx, data := testContext(t), newSharedData(t)
+	upgrade := upgradeCommands{t, ctx, c}
+	fields := fmt.Sprintf(`start: test ! -e %[1]s/broken-$THESEUS_VERSION
+stop: exit 0
+probe-timeout: 5m
+healthy: exit 0
+backup: echo rows >"$THESEUS_BACKUP/dump"
+before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
+`, data.dir)
+	check(t, lab.ShellService{Name: "kv", Fields: fields}.Adopt(ctx, c))
+	build := func(version, migration, phase string) string {
+		more := fmt.Sprintf("migrations:\n  - {name: %s, phase: %s, check: none, run: echo %[1]s >>%[3]s/journal}\n", migration, phase, data.dir)
+		if migration == "" {
+			more = ""
+		}
+		return must[string](t)(lab.ShellService{Name: "kv", Fields: fields + more}.Build(ctx, c, version))
+	}
+	ship := func(file string) {
+		t.Helper()
+		upgrade.succeeds("", file, "--probation", "0s", "--soak", "1h")
+		upgrade.succeeds("", "complete", "kv")
+	}
+	runs := func(want string) {
+		t.Helper()
+		for _, m := range c.Members {
+			if got := strings.TrimSpace(string(must[[]byte](t)(os.ReadFile(m.Root() + "/opt/kv/version")))); got != want {
+				t.Fatalf("%s has kv %s, want %s", m.Name, got, want)
+			}
+		}
+	}
+	to := func(version string, flags ...string) []string {
+		return append([]string{"rollback", "kv", "--to", version, "--probation", "0s"}, flags...)
+	}
+	second := build("1.0.2", "add", "expand")
+	ship(build("1.0.1", "", ""))
+	ship(second)
+	ship(build("1.0.3", "widen", "expand"))
+
+	// An expand migration promises only the release right before it.
+	upgrade.fails("returns to 1.0.2", "rollback", "kv")
+	upgrade.fails("the expand migration widen of kv 1.0.3 has run; the backup from before that was made in /", to("1.0.1")...)
+	upgrade.fails("the expand migration add of kv 1.0.2 has run", to("1.0.0")...)
+	upgrade.fails(`no release "0.9.0" of kv is on record`, to("0.9.0")...)
+	upgrade.fails("which no host runs", "rollback", "kv@1.0.1", "--to", "1.0.2")
+	upgrade.succeeds("CAN RETURN TO", "history", "kv", "-o", "table")
+
+	for _, file := range must[[]string](t)(filepath.Glob(c.Members[1].Root() + "/usr/lib/theseus-services/kv/*/opt/kv/version")) {
+		if string(must[[]byte](t)(os.ReadFile(file))) == "1.0.2\n" {
+			check(t, os.WriteFile(file+".orig", nil, 0o644))
+			upgrade.fails("/opt/kv/version.orig was added", to("1.0.2")...)
+			check(t, os.Remove(file+".orig"))
+		}
+	}
+	runs("1.0.3")
+
+	leftOnce := strings.Repeat("leave 1.0.3\n", 2) + "leave 1.0.3"
+	for _, step := range []string{"1.0.2", "1.0.2", "1.0.3"} { // the last one takes the return back
+		upgrade.succeeds("", to(step)...)
+		runs(step)
+		if got := data.read("left"); got != leftOnce {
+			t.Fatalf("after the return to %s, before-rollback has printed %q", step, got)
+		}
+	}
+
+	check(t, os.WriteFile(data.dir+"/broken-1.0.0", nil, 0o644))
+	upgrade.fails("start failed", to("1.0.0", "--ignore", "data")...)
+	runs("1.0.3")
+	check(t, os.Remove(data.dir+"/broken-1.0.0"))
+	upgrade.succeeds("", to("1.0.0", "--ignore", "data")...)
+	upgrade.succeeds("", "complete", "kv")
+	upgrade.succeeds("", to("1.0.0")...)
+	upgrade.fails("ship its package", to("1.0.2")...)
+	runs("1.0.0")
+	data.hasHad("add", "widen")
+
+	ship(second)
+	page := dashboard(t, newBrowser(t), c.Members[0], browser.Desk, "admin", adminPassword(t, c))
+	check(t, page.Visit("Services"))
+	shows(t, page, "Earlier releases of kv", "may no longer fit 1.0.1")
+	checkAccessible(t, page)
+	confirm(t, page, "Go back to kv 1.0.0")
+	statusWhen(t, c, c.Members[0], "the return", func(s lab.Status) bool { return s.Status == "finished" && !s.Completed })
+	runs("1.0.0")
+
+	ship(build("1.0.4", "drop", "contract"))
+	migrationWhen(t, c, "drop", isMigrated)
+	upgrade.fails("the contract migration drop of kv 1.0.4 has run", to("1.0.0")...)
+	runs("1.0.4")
+}
