@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"net/http"
 	"slices"
@@ -72,21 +71,21 @@ func (a *API) rollBackUpgrade(_ http.Header, r *http.Request) (int, any, error) 
 	if err != nil {
 		return 0, nil, err
 	}
-	options, err := rest.ReadBody(r)
-	if err != nil {
-		return 0, nil, err
-	}
 	if returns {
-		return a.returnService(r, version, ignore, options)
+		return a.returnService(r, version, ignore)
 	}
-	if !slices.Contains([]string{"", "{}", "null"}, string(bytes.TrimSpace(options))) {
-		return 0, nil, model.Problemf(model.Malformed, "a rollback takes run options only with the parameter to: leave out the body")
+	if err := rest.NoBody(r); err != nil {
+		return 0, nil, err
 	}
 	return a.steer(r, func(ctx context.Context, by string) error { return a.Control.RollbackIgnoring(ctx, by, ignore) })
 }
 
 // returnService is the rollback of a service to a chosen release.
-func (a *API) returnService(r *http.Request, version string, ignore []string, options []byte) (int, any, error) {
+func (a *API) returnService(r *http.Request, version string, ignore []string) (int, any, error) {
+	options, err := rest.ReadBody(r)
+	if err != nil {
+		return 0, nil, err
+	}
 	if slices.ContainsFunc(ignore, func(risk string) bool { return risk != model.IgnoreData }) {
 		return 0, nil, model.Problemf(model.Malformed, "ignore: a return to a version runs no undo, so only data can be ignored")
 	}

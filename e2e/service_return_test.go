@@ -103,3 +103,31 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 	upgrade.fails("the contract migration drop of kv 1.0.4 has run", to("1.0.0")...)
 	runs("1.0.4")
 }
+
+func TestDocs_PipelineJob(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, func(p *lab.Plan) { p.Size, p.TrustedKey, p.Prepare = 1, "", lab.WithServices })
+	ctx, m := testContext(t), c.Members[0]
+	check(t, lab.ShellService{Name: "shop", Fields: healthByFiles.Fields}.Adopt(ctx, c))
+	script := blocksOf(t, filepath.Join(builder.Root(), "docs", "applications.md#A pipeline job"))[0].code
+	check(t, os.WriteFile(m.Dir+"/build", []byte("#!/bin/sh\necho $1 >dist/version\n"), 0o755))
+	check(t, os.WriteFile(m.Dir+"/smoke-test", []byte("#!/bin/sh\ntest $BUILD_NUMBER != $BAD\n"), 0o755))
+	env := append(c.Environment(m), "PATH="+binaries(t, v100)+":"+os.Getenv("PATH"), "HOME="+t.TempDir(), "THESEUS_PROBATION=0s")
+	must[string](t)(lab.Output(ctx, m.Dir, env, "sh", "-ec", "sed /^version:/d service.yaml >shop.yaml; theseus package keygen --key packages.key"))
+	for i, job := range []struct {
+		soak, runs string
+		isBad      bool
+	}{{"1h", "1.0.1", false}, {"1h", "1.0.1", true}, {"0s", "1.0.1", true}, {"1h", "1.0.4", false}} {
+		number, bad := fmt.Sprint(i+1), "none"
+		if job.isBad {
+			bad = number
+		}
+		out, err := lab.Output(ctx, m.Dir, append(env, "BUILD_NUMBER="+number, "BAD="+bad, "THESEUS_SOAK="+job.soak), "sh", "-ec", script)
+		runs := strings.TrimSpace(string(must[[]byte](t)(os.ReadFile(m.Root() + "/opt/shop/version"))))
+		if (err != nil) != job.isBad || runs != job.runs {
+			t.Fatalf("job %s leaves %s, want %s; it ends with %v:\n%s", number, runs, job.runs, err, out)
+		}
+	}
+	// The variables of an upgrade must not hinder a plain rollback.
+	must[string](t)(lab.Output(ctx, m.Dir, append(env, "THESEUS_SOAK=1h"), "sh", "-ec", "theseus system upgrade rollback shop"))
+}

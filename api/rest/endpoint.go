@@ -122,7 +122,7 @@ func checkInputs(next Handler) Handler {
 // before the handler can act or wait.
 func (e Endpoint) takeBody(r *http.Request) error {
 	if !e.Body {
-		err := noBody(r)
+		err := NoBody(r)
 		r.Body = http.NoBody
 		return err
 	}
@@ -165,8 +165,8 @@ func (e Endpoint) checkHeaders(r *http.Request) error {
 // emptyLimit is how much of a body is read to see that it is empty.
 const emptyLimit = 1024 // bytes
 
-// noBody refuses a body unless it is empty or {}, which some clients always send.
-func noBody(r *http.Request) error {
+// NoBody refuses a body unless it is empty or {}, which some clients always send.
+func NoBody(r *http.Request) error {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil
 	}

@@ -30,8 +30,17 @@ func Supersedable(up *model.Upgrade) bool {
 	soaks := kind.Ships(up.Archive) && up.Phase == model.PhaseFinished && !up.Completed && up.Turn == nil && up.Rollback == ""
 	waitsForOperator := up.Options.Hold || up.Options.Mode == model.ModeBackground
 	touchesData := up.NoReturn != nil || up.Outage != nil || HasWork(up) || Unfinalized(up) != ""
-	lags := func(row model.Progress) bool { return row.Step != model.StepDone && row.Step != model.StepSkipped }
 	return soaks && !waitsForOperator && !touchesData && !slices.ContainsFunc(up.Members, lags)
+}
+
+func lags(row model.Progress) bool {
+	return row.Step != model.StepDone && row.Step != model.StepSkipped
+}
+
+// ContractsNext reports whether a completed upgrade of services is about to begin a migration. The next package would take it off
+// the record first, and leave that migration to an operator.
+func ContractsNext(up *model.Upgrade) bool {
+	return kind.Ships(up.Archive) && up.Completed && up.Job == "" && HasWork(up) && !slices.ContainsFunc(up.Members, lags)
 }
 
 // HasWork reports whether an upgrade has a migration that is at work, or has yet to run.

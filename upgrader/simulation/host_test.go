@@ -57,7 +57,7 @@ func (h fakeHost) Services(ctx context.Context) (all []host.Service, err error) 
 	for i, in := range h.m.instances {
 		b := h.w.services[i]
 		all = append(all, host.Service{Name: b.Name, Version: versionOf(in.image), Image: in.image, Kept: in.kept, Installed: slices.Clone(in.installed),
-			Held: in.held, Hold: in.hold, Switching: in.intent != "", Timeout: b.Timeout, ProbeLimit: time.Second, Threshold: 1, Commands: b.Commands, MaxUnavailable: b.MaxUnavailable})
+			Earlier: slices.Clone(in.left), Held: in.held, Hold: in.hold, Switching: in.intent != "", Timeout: b.Timeout, ProbeLimit: time.Second, Threshold: 1, Commands: b.Commands, MaxUnavailable: b.MaxUnavailable})
 	}
 	return all, nil
 }

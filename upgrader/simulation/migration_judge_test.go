@@ -109,6 +109,9 @@ func (h fakeHost) Advance(ctx context.Context, service, image string,
 				w.killMigration(p)
 			}
 			s = host.AttemptState{Gone: p.gone, Skipped: p.skipped, Failure: p.failure}
+		case o.Start && w.pipelines != nil:
+			w.migrateForTeam(in, image, o.Migration)
+			s = host.AttemptState{Gone: true}
 		case o.Start && w.hasOutages():
 			w.startConversion(in, o)
 		case o.Start:

@@ -110,7 +110,9 @@ func (h fakeHost) TakeStep(ctx context.Context, service, image string, o host.Ou
 		}
 		switch o.Step {
 		case host.StepCheck:
-			r = w.askCheck(in, o.Migration)
+			if w.pipelines == nil {
+				r = w.askCheck(in, o.Migration)
+			}
 		case host.StepLook:
 			r = in.look()
 		case host.StepSurvey:

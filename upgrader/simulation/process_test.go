@@ -103,7 +103,7 @@ func (w *world) boot(m *member) {
 			_ = p.agent.WatchHost(p.ctx) // likewise
 		}
 	}()
-	if w.databases != nil {
+	if w.databases != nil || w.pipelines != nil {
 		time.AfterFunc(shift+tick/8, func() { _ = p.migrator.Run(p.ctx) }) // likewise
 	}
 	if w.archive != nil {

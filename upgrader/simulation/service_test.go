@@ -23,7 +23,8 @@ type instance struct {
 
 	image, kept string
 	installed   []string
-	intent      string // the image of an unfinished switch
+	left        []string // the images that it has run before; only in the stories of teams
+	intent      string   // the image of an unfinished switch
 
 	starts   int
 	started  time.Time // in the future while its host reboots
@@ -63,6 +64,9 @@ func (w *world) start(in *instance, after time.Duration) {
 
 // finishSwitch starts the intended image. In a rolling restart, the flaw affects only one host.
 func (w *world) finishSwitch(in *instance) {
+	if w.pipelines != nil {
+		in.left = slices.DeleteFunc(append(in.left, in.image), func(image string) bool { return image == in.intent })
+	}
 	if in.intent != in.image {
 		in.kept, in.image = in.image, in.intent
 	}

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"fmt"
 	"reflect"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 //
 //   - checkMeant: no request acts on another name than it meant.
 //   - checkRelease: a host starts only the release in progress, or the one that it ran when that release began.
+//     No code starts on data that it was not promised to fit.
 //   - checkTogether: no service has two hosts out, and linked services do not roll at the same time.
 //   - checkOvertaken: every waiting run gets its turn.
 //   - checkBlame: no good release is recorded as failed.
@@ -47,6 +49,9 @@ func (w *world) checkRelease(in *instance, image string) {
 		return
 	}
 	team := w.pipelines[in.service]
+	if migration := team.unfit[versionOf(image)]; migration != "" {
+		w.fail("%s starts %s after %s", in.host.id, image, migration)
+	}
 	for _, up := range w.Runs {
 		if up.Pass != team.name || up.TurnOf(in.host.id) == nil {
 			continue
@@ -60,6 +65,17 @@ func (w *world) checkRelease(in *instance, image string) {
 	w.fail("%s switches %s without a turn of that service", in.host.id, team.name)
 }
 
+// migrateForTeam runs a migration at once. It keeps its promise to its own version and, unless it contracts, to the one that serves.
+func (w *world) migrateForTeam(in *instance, image, migration string) {
+	w.note(in.host.id, "host migrate", migration)
+	team := w.pipelines[in.service]
+	for number := range team.number {
+		if version := fmt.Sprint(w.line, number); version != versionOf(image) && version != versionOf(in.image) {
+			team.unfit[version] = migration
+		}
+	}
+}
+
 func (w *world) checkTeamsCommand(before state) {
 	if w.pipelines == nil {
 		return
@@ -67,7 +83,7 @@ func (w *world) checkTeamsCommand(before state) {
 	for _, up := range w.Runs {
 		old := before.ByID(up.ID)
 		if old == nil {
-			continue
+			old = &model.Upgrade{}
 		}
 		if old.Runs == 0 && up.Runs > 0 && up.OfServices() {
 			w.pipelineOf(up).noteOrigins(w, up)

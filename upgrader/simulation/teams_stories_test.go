@@ -189,3 +189,65 @@ func TestTeams_StuckWaiterLosesItsPlace(t *testing.T) {
 		e.reach(e.release("docs", sound, ""), model.PhaseFinished)
 	})
 }
+
+// ship completes the next release of a service, with a migration in that phase or with none.
+func (e teams) ship(name string, phase model.MigrationPhase) {
+	e.team(name).phase = phase
+	e.finish(e.release(name, sound, "soak 0s"))
+	e.pass(lag)
+}
+
+func TestTeams_DataDecidesAboutAReturn(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		blog := e.team("blog")
+		e.ship("blog", "")
+		e.ship("blog", model.Expand)
+		e.ship("docs", model.Contract)
+		e.ship("blog", "")
+		e.wantRefusal(e.send(blog, "blog", "return", "1.0.0"), "the expand migration expand-1.0.2 of blog 1.0.2 has run")
+		e.send(blog, "blog", "return", "1.0.1")
+		e.finish(blog.id)
+		e.wantVersion("blog", 1)
+
+		// The migration of a release that has failed counts too. It has promised only the version that served.
+		e.ship("blog", "")
+		blog.phase = model.Expand
+		e.reach(e.release("blog", unhealthy, ""), model.PhaseFailed)
+		e.pass(lag)
+		e.wantRefusal(e.send(blog, "blog", "return", "1.0.1"), "expand-1.0.5")
+		e.ship("blog", model.Expand)
+		e.send(blog, "blog", "return", "1.0.4")
+		e.finish(blog.id)
+		e.wantVersion("blog", 4)
+
+		docs := e.team("docs")
+		e.wantRefusal(e.send(docs, "docs", "return", "1.0.0"), "the contract migration")
+		clear(docs.unfit) // the operator restores the data
+		e.send(docs, "docs", "force-return", "1.0.0")
+		e.finish(docs.id)
+		e.wantVersion("docs", 0)
+	})
+}
+
+func TestTeams_ReturnAfterAStepWithoutRollback(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		blog := e.team("blog")
+		e.services[blog.index].Rollback = model.RollbackUntilLast
+		e.ship("blog", "")
+		e.wantRefusal(e.send(blog, "blog", "return", "1.0.0"), "point of no return")
+	})
+}
+
+func TestTeams_ReturnToTheOriginOfASoakRollsItBack(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		blog, id := e.team("blog"), e.release("blog", sound, "soak 1h")
+		e.reach(id, model.PhaseFinished)
+		for range 2 {
+			if !e.send(blog, "blog", "return", "1.0.0") || blog.id != id {
+				e.fail("the return is the run %s, with %v", blog.id, e.refusal)
+			}
+			e.reach(id, model.PhaseFailed)
+		}
+		e.wantVersion("blog", 0)
+	})
+}

@@ -32,6 +32,10 @@ type pipeline struct {
 	left    int       // releases that it has yet to make
 	next    time.Time // of its next request
 	returns bool      // it takes the present release back in its soak
+	goesTo  string    // the version that it asks to return to after the present release, if any
+
+	phase model.MigrationPhase // of the migration in its next package, if any
+	unfit map[string]string    // by version, the migration that has left the data unfit for it
 }
 
 func inTeams(t *testing.T, seed int, story func(teams)) error {
@@ -44,7 +48,8 @@ func inTeams(t *testing.T, seed int, story func(teams)) error {
 	w.budget = 1
 	w.linked, w.overtaken = [2]string{"api", "cart"}, map[string]int{}
 	for i, b := range w.builds(0) {
-		w.pipelines = append(w.pipelines, &pipeline{name: b.Name, index: i, origins: map[string]map[string]string{}})
+		w.pipelines = append(w.pipelines, &pipeline{name: b.Name, index: i, origins: map[string]map[string]string{},
+			unfit: map[string]string{}})
 		for _, m := range w.members {
 			m.instances = append(m.instances, &instance{host: m, service: i, image: b.Image, installed: []string{b.Image}})
 		}
@@ -74,8 +79,14 @@ func (e teams) team(name string) *pipeline {
 func (e teams) stageNext(team *pipeline, f flaw) bool {
 	b := e.builds(team.number + 1)[team.index]
 	a := model.Archive{Digest: b.Image, Version: b.Version, Service: b.Name, Services: []model.ServiceBuild{b}}
+	if team.phase != "" {
+		a.Migrations = []model.Migration{{Name: fmt.Sprint(team.phase, "-", b.Version), Phase: team.phase, Service: b.Name}}
+	}
 	if team.name == e.linked[1] {
 		a.Rules = &model.Rules{Companions: map[string]string{e.linked[0]: ">= 1"}}
+	}
+	if slices.ContainsFunc(e.Namesakes(a), service.ContractsNext) {
+		return false
 	}
 	if old := e.ByID(team.id); old != nil && service.Replaceable(old, e.Members, e.ServiceData) {
 		e.must(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: old.ID})
@@ -111,6 +122,13 @@ func (e teams) send(team *pipeline, name, verb, options string) bool {
 			return err
 		case "complete":
 			return s.Complete(ctx, nil, admin)
+		case "return", "force-return":
+			q := control.ReturnRequest{Version: options, Options: body("soak 30s"), DataFits: verb != "return", By: admin}
+			id, err := s.Return(ctx, q)
+			if err == nil && id != "" {
+				team.id = id
+			}
+			return err
 		case "pause":
 			return s.Pause(ctx, admin)
 		}
@@ -157,16 +175,25 @@ func (e teams) advance(team *pipeline) {
 	up := e.ByID(team.id)
 	switch {
 	case up != nil && up.Phase == model.PhaseStaged:
-		e.send(team, e.long(team), "start", "soak 30s onFailure rollback")
+		if !e.send(team, e.long(team), "start", "soak 30s onFailure rollback") {
+			e.note(e.refusal.Error())
+		}
 	case up != nil && (up.Status() == "working" || up.Turn != nil):
 	case up != nil && team.returns && !up.Completed && up.Phase == model.PhaseFinished:
 		team.returns = !e.send(team, pick(e.rng, e.long(team), team.name, ""), "rollback", "")
 	case up != nil && up.Phase == model.PhaseFailed && !service.Replaceable(up, e.Members, e.ServiceData):
-		e.send(team, e.long(team), "rollback", "")
+		e.send(team, target.Long(up.Archive), "rollback", "")
+	case team.goesTo != "":
+		e.send(team, team.name, "return", team.goesTo) // the judges say whether it had to be refused
+		team.goesTo = ""
 	case team.left > 0 && e.KeepsServicesOff(time.Now()) == nil:
+		team.phase = pick(e.rng, "", "", model.Expand, model.Expand, model.Contract)
 		if e.stageNext(team, pick(e.rng, sound, sound, sound, sound, sound, failsCheck, failsStart, unhealthy)) {
 			team.left--
 			team.returns = oneIn(e.rng, 5)
+			if oneIn(e.rng, 2) {
+				team.goesTo = fmt.Sprint(e.line, e.rng.IntN(team.number))
+			}
 		}
 	}
 }
@@ -183,7 +210,7 @@ func (e teams) deploy(what string, holds func() bool) {
 
 // allRest reports whether the pipelines have made their releases, and every run is completed or has failed.
 func (e teams) allRest() bool {
-	return !slices.ContainsFunc(e.pipelines, func(team *pipeline) bool { return team.left > 0 }) &&
+	return !slices.ContainsFunc(e.pipelines, func(team *pipeline) bool { return team.left > 0 || team.goesTo != "" }) &&
 		!slices.ContainsFunc(e.Runs, func(up *model.Upgrade) bool {
 			return !up.Completed && (up.Phase != model.PhaseFailed || up.OfServices() && !service.Replaceable(up, e.Members, e.ServiceData))
 		})

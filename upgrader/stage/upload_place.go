@@ -83,6 +83,11 @@ func obstacle(p ledger.Picture, a model.Archive) (wait time.Duration, err error)
 	case up != nil && up.Phase != model.PhaseFinished:
 		return 0, unfinishedError(up)
 	}
+	namesakes := p.Namesakes(a)
+	if i := slices.IndexFunc(namesakes, service.ContractsNext); i >= 0 && p.Separate(a) {
+		return completionLimit, model.Problemf(model.Conflict, "a migration of %s is due: try again when it has begun; `%s` shows it",
+			namesakes[i].Archive.Title(), kind.Command(namesakes[i], "progress"))
+	}
 	if up == nil {
 		up = p.Release
 	}

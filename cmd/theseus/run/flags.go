@@ -28,11 +28,14 @@ func Flags(f *pflag.FlagSet) OptionReader { return upgradeFlags(f, false) }
 // StartFlags defines Flags plus the scheduling flags.
 func StartFlags(f *pflag.FlagSet) OptionReader { return upgradeFlags(f, true) }
 
-// ReturnFlags defines the few options of a return to an earlier release.
+// ReturnFlagNames names the few options of a return to an earlier release.
+func ReturnFlagNames() []string { return []string{"on", "exclude", "probation", "soak"} }
+
+// ReturnFlags defines them.
 func ReturnFlags(f *pflag.FlagSet) OptionReader {
 	var options []option.Option
 	for _, o := range option.Table {
-		if slices.Contains([]string{"on", "exclude", "probation", "soak"}, o.Flag) {
+		if slices.Contains(ReturnFlagNames(), o.Flag) {
 			defineFlag(f, o, "with --to: "+o.Help)
 			options = append(options, o)
 		}

@@ -44,17 +44,20 @@ That changes only code, and is refused if the data may no longer fit.
 	cli.OwnVariable(c.Flags().Lookup("to"))
 	options := run.ReturnFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
-		o, err := options(c)
-		switch {
-		case err != nil:
-			return err
-		case version != "" && len(args) == 0:
+		if version != "" && len(args) == 0 {
 			return cli.Usage(c, errors.New("--to needs the name of the service's package, as in: rollback shop --to 1.4.1"))
-		case version != "":
+		}
+		if version != "" {
+			o, err := options(c)
+			if err != nil {
+				return err
+			}
 			o.Ignore = *ignoring
 			return wait(c, func() error { return returnService(a, c, args[0], version, o) })
-		case slices.ContainsFunc(o.Names(), c.Flags().Changed):
-			return cli.Usage(c, errors.New("--on, --exclude, --probation and --soak need --to: a rollback keeps the options of its upgrade"))
+		}
+		err := cli.Without(c, "without --to: a rollback keeps the options of its upgrade", run.ReturnFlagNames()...)
+		if err != nil {
+			return err
 		}
 		var ignore []string
 		if c.Flags().Changed("ignore") {
