@@ -837,6 +837,7 @@ components:
               Version: {type: string}
               DebVersion: {type: string, example: 1.22.1-9+deb12u12, description: the version of the Debian package that its files come from}
               Image: {type: string, description: the digest of its tree}
+              Since: {type: string, description: "when the host was switched to its tree, by that host's clock"}
               Registered: {type: boolean, description: "the host's package manager owns its files; Image is then a constant, and Version may be empty"}
               Healthy: {type: boolean, description: also false if the member does not respond}
               Leader: {type: boolean}
@@ -959,7 +960,7 @@ components:
       type: object
       required: [kind, began, ended]
       properties:
-        kind: {type: string, enum: [patch, reboot, undo, found, silence], description: found is a change that no run has recorded}
+        kind: {type: string, enum: [patch, reboot, undo, release, found, silence], description: found is a change that no run has recorded}
         began: {type: string, format: date-time}
         ended: {type: string, format: date-time}
         run: {type: string, description: also the id of its receipt}

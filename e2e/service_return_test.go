@@ -59,6 +59,8 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 	upgrade.fails(`no release "0.9.0" of kv is on record`, to("0.9.0")...)
 	upgrade.fails("which no host runs", "rollback", "kv@1.0.1", "--to", "1.0.2")
 	upgrade.succeeds("CAN RETURN TO", "history", "kv", "-o", "table")
+	prints(t, c, "host history n2", "release by admin; restarted kv on 1.0.2, after 1.0.1")
+	prints(t, c, "service show kv", "SINCE")
 
 	for _, file := range must[[]string](t)(filepath.Glob(c.Members[1].Root() + "/usr/lib/theseus-services/kv/*/opt/kv/version")) {
 		if string(must[[]byte](t)(os.ReadFile(file))) == "1.0.2\n" {

@@ -71,9 +71,10 @@ type Host interface {
 // Service is an adopted or a registered service.
 type Service struct {
 	Name    string        `json:"name"`
-	Version string        `json:"version"` // of the current tree
-	Image   string        `json:"image"`   // the image of the current tree: sha256:<hex>
-	Timeout time.Duration `json:"timeout"` // of the current tree's manifest
+	Version string        `json:"version"`         // of the current tree
+	Image   string        `json:"image"`           // the image of the current tree: sha256:<hex>
+	Since   string        `json:"since,omitempty"` // when that tree became the current one
+	Timeout time.Duration `json:"timeout"`         // of the current tree's manifest
 	// ProbeLimit and Threshold are that manifest's probe-timeout and failure-threshold.
 	ProbeLimit time.Duration `json:"probe-limit"`
 	Threshold  int           `json:"threshold"`

@@ -26,6 +26,7 @@ const (
 	ChangePatch   ChangeKind = "patch"
 	ChangeReboot  ChangeKind = "reboot"
 	ChangeUndo    ChangeKind = "undo"
+	ChangeRelease ChangeKind = "release" // a turn in an upgrade of services; Restarted has the service, with its version afterwards
 	ChangeFound   ChangeKind = "found"   // no run has recorded it
 	ChangeSilence ChangeKind = "silence" // the host did not report
 )

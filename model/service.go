@@ -138,6 +138,8 @@ type Instance struct {
 	Fronts []string `json:"fronts,omitempty" level:"11"`
 
 	Hold *DataHold `json:"hold,omitempty" level:"13"` // nil unless the host keeps the instance from starting
+	// Since is when the host was switched to the current tree.
+	Since string `json:"since,omitempty" level:"13"`
 	// Earlier holds the ShortImage of each earlier release whose tree the host keeps.
 	Earlier []string `json:"earlier,omitempty" level:"13"`
 
@@ -246,6 +248,7 @@ type ServiceMember struct {
 
 	DebVersion string `json:",omitempty"` // see ServiceBuild
 	Registered bool   `json:",omitempty"` // see Instance
+	Since      string `json:",omitempty"` // see Instance
 	Cluster    string `json:",omitempty"` // see Instance
 	// Group is the name of the instance's Group, which may span services. It is "" while Cluster is.
 	Group string `json:",omitempty"`

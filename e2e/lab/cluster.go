@@ -325,6 +325,9 @@ func (c *Cluster) CLI(ctx context.Context, m *Member, args ...string) (string, e
 	return Output(ctx, "", c.Environment(m), c.cli, args...)
 }
 
+// UseCLI makes CLI run the program in the directory bin from now on.
+func (c *Cluster) UseCLI(bin string) { c.cli = filepath.Join(bin, "theseus") }
+
 // Environment returns the CLI's environment variables for talking to m as admin.
 func (c *Cluster) Environment(m *Member) []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir,

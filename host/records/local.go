@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
 	"slices"
 	"syscall"
 
@@ -64,6 +65,9 @@ func (s Service) describe() (d host.Service, listed bool) {
 	d.ProbeLimit, d.Threshold, d.Place = m.ProbeLimit(), m.Threshold(), host.Place{Unit: m.Unit, Paths: m.Paths}
 	d.Packaged, d.MaxUnavailable = !v.Current.Baseline && !d.Registered, m.MaxUnavailable
 	d.Fronts = m.Fronts
+	if link, err := os.Lstat(s.File(CurrentLink)); err == nil { // a registered service has none
+		d.Since = model.Stamp(link.ModTime())
+	}
 	d.Held = s.Held(v.Adoption)
 	if d.Held && !v.Stray {
 		d.Hold.Origin = cmp.Or(v.Origin, d.Image)

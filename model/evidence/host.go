@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -50,10 +51,7 @@ const failureLimit = 500
 func (h *Host) AddTurn(run *model.Upgrade, row model.Progress, by string) model.HostChange {
 	c := model.HostChange{Kind: model.ChangeKind(kind.Noun(run)), Began: row.Claimed, Ended: row.Settled, Run: run.RunID(), By: by}
 	if row.Step == model.StepFailed {
-		c.Failure = row.Reason
-	}
-	if len(c.Failure) > failureLimit {
-		c.Failure = strings.ToValidUTF8(c.Failure[:failureLimit], "") + " ..."
+		c.Failure = shortened(row.Reason)
 	}
 	w := row.Host
 	if w == nil || w.After == (model.Boot{}) { // w is only a plan; the next observation finds what became of it
@@ -75,6 +73,31 @@ func (h *Host) AddTurn(run *model.Upgrade, row model.Progress, by string) model.
 			h.Turns = append(h.Turns, one)
 		}
 		c.Packages = append(c.Packages, dated)
+	}
+	return c
+}
+
+func shortened(failure string) string {
+	if len(failure) <= failureLimit {
+		return failure
+	}
+	return strings.ToValidUTF8(failure[:failureLimit], "") + " ..."
+}
+
+// Release returns the entry for a row that has ended in an upgrade of services. b is the build of the row's service.
+func Release(run *model.Upgrade, row model.Progress, b model.ServiceBuild) model.HostChange {
+	c := model.HostChange{Kind: model.ChangeRelease, Began: cmp.Or(row.Claimed, row.Settled), Ended: row.Settled, Run: run.RunID(),
+		By: cmp.Or(run.Asked, run.StartedBy, run.By)}
+	from, to := model.VersionLabel(row.From, row.FromDeb), model.VersionLabel(b.Version, b.DebVersion)
+	switch row.Step {
+	case model.StepDone:
+		c.Restarted = []string{b.Name + " on " + to + ", after " + from}
+		return c
+	case model.StepReverted:
+		c.Restarted = []string{b.Name + " on " + from + ", in place of " + to}
+	}
+	if row.Reason != "" {
+		c.Failure = shortened(b.Name + " " + to + ": " + row.Reason)
 	}
 	return c
 }

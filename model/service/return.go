@@ -9,8 +9,7 @@ import (
 	"github.com/theseusd/theseus/model/manifest"
 )
 
-// This file decides whether services may return to an earlier release. Package fsm applies the log by ReturnTo, SameRelease
-// and Misfit.
+// This file decides whether services may return to an earlier release. Package fsm applies the log by these rules.
 
 // ReturnTo returns the archive of a run that returns to a package. Such a run changes only code.
 func ReturnTo(a model.Archive) model.Archive {
@@ -56,6 +55,8 @@ func Misfit(to model.Archive, releases []model.ServiceRelease, in model.Instance
 	switch {
 	case i < 0:
 		return fmt.Sprintf("it is not on record what the data of %s has been through since %s", place, to.Version)
+	case data[i].Change == "" && IsForeign(releases, in):
+		return fmt.Sprintf("the data of %s may no longer fit %s: %s", place, to.Version, ForeignText(in))
 	case data[i].Change == "":
 		return ""
 	}
@@ -64,6 +65,20 @@ func Misfit(to model.Archive, releases []model.ServiceRelease, in model.Instance
 		backup = "the backup from before that was made in " + data[i].Backup
 	}
 	return fmt.Sprintf("the data of %s may no longer fit %s: %s; %s", place, to.Version, data[i].Change, backup)
+}
+
+// IsForeign reports whether an instance has a version that no upgrade on record has brought, as after a new adoption.
+func IsForeign(releases []model.ServiceRelease, in model.Instance) bool {
+	return !slices.ContainsFunc(releases, func(r model.ServiceRelease) bool {
+		b := r.Archive.Build(in.Service)
+		leadsToIt := slices.ContainsFunc(r.Data, func(d model.ReleaseData) bool { return slices.Contains(d.Next, in.Image) })
+		return b != nil && b.Version == in.Version || leadsToIt
+	})
+}
+
+// ForeignText describes such an instance as a change of the data.
+func ForeignText(in model.Instance) string {
+	return in.Service + " " + in.Version + " has come without an upgrade on record"
 }
 
 // FirstMisfit is Misfit for the instances in the rows of a return.

@@ -96,6 +96,23 @@ func recordTurn(e entry, u *model.Upgrade, row model.Progress) error {
 	})
 }
 
+// recordRelease adds to a host's history that its row in an upgrade of services has ended.
+func recordRelease(e entry, u *model.Upgrade, row model.Progress) error {
+	r, err := NewView(e.tx).Recorded("")
+	if err != nil || !Separate(r.Level, u.Archive) {
+		return err
+	}
+	m, known, err := get[model.Member](e.tx, bucketMembers, []byte(row.ID))
+	b := u.Archive.Build(row.Service)
+	if err != nil || !known || b == nil {
+		return err
+	}
+	change := evidence.Release(u, row, *b)
+	return e.writeEvidence(func(w *evidenceWriter) error {
+		return w.log(evidence.ChangeSubject+m.Name, evidence.Record{Change: &change})
+	})
+}
+
 // orderedBy names the user or the schedule that has started a run, and the user who has repeated it.
 func orderedBy(v *View, u *model.Upgrade) (string, error) {
 	if u.Runs == 1 {

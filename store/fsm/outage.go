@@ -337,6 +337,9 @@ func settleRow(e entry, u *model.Upgrade, member string, r OutageResult) error {
 		return nil
 	}
 	row.Since, row.Settled = e.at, e.at
+	if err := recordRelease(e, u, *row); err != nil {
+		return err
+	}
 	if r.Blame {
 		return rememberBuild(e, u, member, r.Failure)
 	}

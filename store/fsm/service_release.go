@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/model"
@@ -94,9 +95,12 @@ func noteOrigin(e entry, u *model.Upgrade) error {
 	for _, b := range u.Archive.Services {
 		next = append(next, b.Image)
 	}
-	origin := originOf(u.Archive, instances)
+	if err := noteForeign(e, instances); err != nil {
+		return err
+	}
+	origin := originOf(u.Archive, instances, members)
 	return changeReleases(e, u.Archive.Service, func(all []model.ServiceRelease) []model.ServiceRelease {
-		if !slices.ContainsFunc(all, func(r model.ServiceRelease) bool { return service.SameRelease(r.Archive, origin) }) {
+		if !slices.ContainsFunc(all, func(r model.ServiceRelease) bool { return service.HasVersion(r.Archive, origin.Label()) }) {
 			all = slices.Insert(all, 0, model.ServiceRelease{Archive: origin})
 		}
 		for _, in := range instances {
@@ -117,6 +121,28 @@ func noteOrigin(e entry, u *model.Upgrade) error {
 	})
 }
 
+// noteForeign records each version that has come by hand as a change of its cluster's data.
+func noteForeign(e entry, instances []model.Instance) error {
+	judged := map[[3]string]bool{} // most instances are alike
+	for _, in := range instances {
+		key := [3]string{in.Service, in.Cluster, in.Image}
+		if judged[key] {
+			continue
+		}
+		judged[key] = true
+		releases, err := NewView(e.tx).ServiceReleases(in.Service)
+		if err == nil && service.IsForeign(releases, in) {
+			err = noteChange(e, in.Service, service.ForeignText(in), "", func(_ model.Archive, d model.ReleaseData) bool {
+				return d.Service == in.Service && in.InCluster(d.Cluster)
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // runsAlone reports whether the whole cluster of an instance has its tree in use, and is healthy somewhere. Only that shows
 // that the tree fits the data.
 func runsAlone(in model.Instance, members map[string]model.Member) (healthy bool) {
@@ -133,13 +159,20 @@ func runsAlone(in model.Instance, members map[string]model.Member) (healthy bool
 	return healthy
 }
 
-// originOf describes what the first instance of each of a package's services runs, such as the files of its adoption.
-func originOf(a model.Archive, instances []model.Instance) model.Archive {
+// originOf describes what each of a package's services runs, such as the files of its adoption. It prefers the first of the
+// given instances.
+func originOf(a model.Archive, instances []model.Instance, members map[string]model.Member) model.Archive {
+	instances = slices.Clone(instances)
+	for _, id := range slices.Sorted(maps.Keys(members)) {
+		instances = append(instances, members[id].Services...)
+	}
 	origin := model.Archive{Service: a.Service}
-	for _, in := range instances {
-		if origin.Build(in.Service) != nil {
+	for _, b := range a.Services {
+		i := slices.IndexFunc(instances, func(in model.Instance) bool { return in.Service == b.Name && !in.Registered })
+		if i < 0 {
 			continue
 		}
+		in := instances[i]
 		origin.Services = append(origin.Services, model.ServiceBuild{Name: in.Service, Version: in.Version, DebVersion: in.DebVersion,
 			Image: in.Image, Timeout: in.Timeout, MaxUnavailable: in.MaxUnavailable, Commands: in.Commands})
 		if origin.Version == "" || in.Service == a.Service {
@@ -172,7 +205,9 @@ func noteRelease(e entry, u *model.Upgrade) error {
 			all = slices.Delete(all, i, i+1)
 		}
 		for _, in := range instances {
-			markFit(&r, in)
+			if in.Image == u.Archive.Build(in.Service).Image { // a whole cluster may have been left out
+				markFit(&r, in)
+			}
 		}
 		return slices.Insert(all, 0, r)
 	})

@@ -40,9 +40,13 @@ func beginReturn(e entry, u *model.Upgrade) error {
 	if err != nil {
 		return err
 	}
-	fits := slices.Contains(u.Options.Ignore, model.IgnoreData) || service.FirstMisfit(u, releases, members) == ""
-	if !fits || d.Attempting(u.Archive) || u.Outage != nil {
+	fits := service.FirstMisfit(u, releases, members) == ""
+	if !fits && !slices.Contains(u.Options.Ignore, model.IgnoreData) || d.Attempting(u.Archive) || u.Outage != nil {
 		return ErrConflict
+	}
+	// The operator may have restored the data. Unless the present version serves from it, no revert may start that version.
+	if !fits && u.NoReturn == nil && !slices.ContainsFunc(instances, func(in model.Instance) bool { return in.Healthy }) {
+		u.NoReturn = &model.NoReturn{At: e.at, Reason: "the data may have been restored, and " + u.From + " does not serve from it"}
 	}
 	if err := suspendJobs(e, u.Archive, instances); err != nil {
 		return err
@@ -83,7 +87,7 @@ func suspendJobs(e entry, to model.Archive, instances []model.Instance) error {
 func irreversibleStep(u *model.Upgrade) string {
 	switch {
 	case u.NoReturn != nil:
-		return "the upgrade to " + u.Archive.Title() + " has passed its point of no return (" + u.NoReturn.Reason + ")"
+		return kind.Of(u).Name(u.Archive) + " has passed its point of no return (" + u.NoReturn.Reason + ")"
 	case u.Outage == nil:
 		return ""
 	case u.Outage.Unknown:

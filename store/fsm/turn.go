@@ -230,6 +230,9 @@ func stepTurn(e entry, c TurnStep) error {
 		if began && (c.To == model.StepDone || c.To == model.StepFailed) {
 			return recordTurn(e, u, *p)
 		}
+		if c.To == model.StepDone || c.To == model.StepFailed || c.To == model.StepReverted {
+			return recordRelease(e, u, *p)
+		}
 		return nil
 	})
 	if err != nil {

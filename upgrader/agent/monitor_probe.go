@@ -172,7 +172,7 @@ func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 			DebVersion: s.DebVersion, Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
 	r.ClusterFrom = got.ClusterFrom
-	r.Fronts = orNil(s.Fronts)
+	r.Fronts, r.Since = orNil(s.Fronts), s.Since
 	for _, image := range s.Earlier {
 		r.Earlier = append(r.Earlier, model.ShortImage(image))
 	}

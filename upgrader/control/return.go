@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
@@ -28,6 +29,12 @@ type ReturnRequest struct {
 	By       string
 }
 
+// A host that is left out would catch up later, when nobody has judged the data.
+const (
+	noLateReturn       = "no host catches up with a return"
+	noLateReturnRemedy = "select the others with --on, and repeat the command when that host is back"
+)
+
 // Return starts a return, or joins the run that leads to the same version. It returns the ID of that run, or "" if the hosts run
 // that version already.
 func (s *Service) Return(ctx context.Context, q ReturnRequest) (id string, err error) {
@@ -39,6 +46,9 @@ func (s *Service) Return(ctx context.Context, q ReturnRequest) (id string, err e
 	o, err := ParseStart(q.Options, time.Now())
 	if err != nil {
 		return "", err
+	}
+	if len(o.Exclude) > 0 {
+		return "", model.Problemf(model.Refused, "run option exclude: %s: %s", noLateReturn, noLateReturnRemedy)
 	}
 	if q.DataFits {
 		o.Options.Ignore = append(o.Options.Ignore, model.IgnoreData)
@@ -74,7 +84,8 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 	if isRepeated && !service.Replaceable(open, p.Members, p.ServiceData) {
 		return open.ID, s.repeatReturn(ctx, p, open, o, q.By)
 	}
-	if len(instances) > 0 && !slices.ContainsFunc(instances, func(in model.Instance) bool { return in.Image != to.Build(in.Service).Image }) {
+	isElsewhere := func(in model.Instance) bool { return in.Image != to.Build(in.Service).Image }
+	if len(instances) > 0 && !slices.ContainsFunc(instances, isElsewhere) && !InProgress(open) {
 		return "", nil
 	}
 	if err := checkRunning(target.Name(ctx), to, instances); err != nil {
@@ -233,11 +244,15 @@ func ReturnFindings(records ledger.Records, p ledger.Picture, run *model.Upgrade
 	up := *run
 	up.Members = RowsFor(p, run, o)
 	name := up.Archive.Service
+	if len(o.Exclude) > 0 {
+		return []model.Finding{preflight.Hard(preflight.Options, "run option exclude: "+noLateReturn, noLateReturnRemedy)}, nil
+	}
 	for _, a := range p.ServiceData.Attempts {
 		if a.Package == name || up.Archive.Build(a.Service) != nil {
 			return refuse("the migration "+a.Name+" is at work on "+a.Host, "wait for its end, or end it with `theseus jobs cancel "+a.Job+"`")
 		}
 	}
+	p.Runs = lists.Without(p.Runs, func(old *model.Upgrade) bool { return old.Completed }) // its outage is over, whatever its health
 	isUnfinished := func(left model.Outage) bool { return left.Package == name && outage.Unfinished(&left, p.Members) }
 	if outage.WithHolds(&up, p.Members, nil) != nil || slices.ContainsFunc(p.Outages(), isUnfinished) {
 		return refuse("an outage of "+name+" is unfinished", "`theseus status` shows its next step")

@@ -92,5 +92,5 @@ func (a *Agent) ClientNotes(ctx context.Context, service string) (map[string][]s
 // describe returns an instance without its health.
 func describe(m model.Member, in model.Instance) model.ServiceMember {
 	return model.ServiceMember{Name: m.Name, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image,
-		Registered: in.Registered, Issues: in.Issues}
+		Registered: in.Registered, Since: in.Since, Issues: in.Issues}
 }

@@ -251,3 +251,56 @@ func TestTeams_ReturnToTheOriginOfASoakRollsItBack(t *testing.T) {
 		e.wantVersion("blog", 0)
 	})
 }
+
+func TestTeams_NoReturnAcrossAnAdoption(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		blog := e.team("blog")
+		e.ship("blog", "")
+		blog.number++
+		for _, in := range e.instances(blog.index) {
+			in.image = e.builds(blog.number)[blog.index].Image
+			in.installed = append(in.installed, in.image)
+		}
+		e.pass(time.Minute)
+		e.wantRefusal(e.send(blog, "blog", "return", "1.0.0"), "blog 1.0.2 has come without an upgrade on record")
+		e.ship("blog", "")
+		e.wantRefusal(e.send(blog, "blog", "return", "1.0.0"), "blog 1.0.2 has come without an upgrade on record")
+		e.send(blog, "blog", "return", "1.0.2")
+		e.finish(blog.id)
+	})
+}
+
+// The operator has stopped the service, and has restored the data of 1.0.0.
+func TestTeams_NoRevertOntoRestoredData(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		blog := e.team("blog")
+		e.ship("blog", model.Contract)
+		for _, in := range e.instances(blog.index) {
+			in.flaw = unhealthy
+		}
+		blog.unfit = map[string]string{"1.0.1": "the restore"}
+		old := e.builds(0)[blog.index].Image
+		e.flaws[old] = failsStart
+		e.pass(time.Minute)
+		e.send(blog, "blog", "force-return", "1.0.0")
+		e.flaws[e.ByID(blog.id).Archive.Digest] = failsStart
+		e.reach(blog.id, model.PhaseFailed)
+		e.flaws[old] = sound
+		for _, in := range e.instances(blog.index) {
+			if in.image == old {
+				in.flaw = sound // repaired by hand
+			}
+		}
+		e.pass(lag)
+		e.send(blog, "blog", "force-return", "1.0.0")
+		e.finish(blog.id)
+		e.wantVersion("blog", 0)
+	})
+}
+
+func TestTeams_ReturnIsNoSuccessWhileAnUpgradeRolls(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		e.release("blog", sound, "on n1")
+		e.wantRefusal(e.send(e.team("blog"), "blog", "return", "1.0.0"), "(working) and not completed")
+	})
+}

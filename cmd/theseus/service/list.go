@@ -114,7 +114,9 @@ func hostsByVersion(s model.Service) (versions []string, hosts map[string][]stri
 }
 
 func hostsTable(w io.Writer, s model.Service) {
-	table.Head(w, "HOST", "VERSION", "IMAGE", "HEALTHY", "LEADER", table.WideUnless(hasClusters(s), "CLUSTER"), "PROBLEMS")
+	isDated := slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Since != "" })
+	table.Head(w, "HOST", "VERSION", table.WideUnless(isDated, "SINCE"), "IMAGE", "HEALTHY", "LEADER",
+		table.WideUnless(hasClusters(s), "CLUSTER"), "PROBLEMS")
 	notes := map[string][]string{}
 	for _, m := range s.Members {
 		notes[m.Name] = m.NotTried
@@ -126,8 +128,8 @@ func hostsTable(w io.Writer, s model.Service) {
 		if m.Registered {
 			image = "registered"
 		}
-		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader),
-			cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
+		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), table.OrDash(table.Seconds(m.Since)), image,
+			table.Yes(m.Healthy), table.Yes(m.Leader), cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
 	}
 	for _, line := range manifest.FewNotes(manifest.MergeNotes(notes)) {
 		table.Row(w, "note: "+s.Name+" "+line)
