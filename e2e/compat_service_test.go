@@ -40,13 +40,16 @@ func TestRelease_OpenUpgradeOfService(t *testing.T) {
 			upgrade.succeeds("", must[string](t)(blog.Build(ctx, cluster, "1.0.1")), "--probation", "0s", "--soak", "1h")
 			upgrade.succeeds(`"status": "`+c.status+`"`, "status", "shop@"+c.version, "-o", "json")
 			upgrade.succeeds("", strings.Fields(c.after)...)
+			if state == "staged" {
+				upgrade.succeeds("", "status", "shop", "--follow")
+			}
 			if got := string(must[[]byte](t)(os.ReadFile(cluster.Members[0].Root() + "/opt/shop/version"))); got != c.runs+"\n" {
 				t.Errorf("the host has shop %s, want %s", got, c.runs)
 			}
 			if state == "staged" {
 				return
 			}
-			upgrade.fails("no release", "rollback", "shop", "--to", "0.9.0")
+			upgrade.fails("no completed release", "rollback", "shop", "--to", "0.9.0")
 			upgrade.succeeds("", must[string](t)(shop.Build(ctx, cluster, "1.0.3")), "--probation", "0s", "--soak", "0s")
 			upgrade.succeeds("", "rollback", "shop", "--to", "1.0.1", "--probation", "0s")
 		})

@@ -54,9 +54,10 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 
 	// An expand migration promises only the release right before it.
 	upgrade.fails("returns to 1.0.2", "rollback", "kv")
-	upgrade.fails("the expand migration widen of kv 1.0.3 has run; the backup from before that was made in /", to("1.0.1")...)
+	upgrade.fails("the expand migration widen of kv 1.0.3 has run; the backup from before that is /", to("1.0.1")...)
 	upgrade.fails("the expand migration add of kv 1.0.2 has run", to("1.0.0")...)
-	upgrade.fails(`no release "0.9.0" of kv is on record`, to("0.9.0")...)
+	upgrade.fails(`no completed release "0.9.0" of kv is on record`, to("0.9.0")...)
+	upgrade.fails(`no host has adopted "vk"`, "rollback", "vk", "--to", "1.0.2")
 	upgrade.fails("which no host runs", "rollback", "kv@1.0.1", "--to", "1.0.2")
 	upgrade.succeeds("CAN RETURN TO", "history", "kv", "-o", "table")
 	prints(t, c, "host history n2", "release by admin; restarted kv on 1.0.2, after 1.0.1")
@@ -85,7 +86,8 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 	runs("1.0.3")
 	check(t, os.Remove(data.dir+"/broken-1.0.0"))
 	upgrade.succeeds("", to("1.0.0", "--ignore", "data")...)
-	upgrade.succeeds("", "complete", "kv")
+	statusWhen(t, c, c.Members[0], "the completion", func(s lab.Status) bool { return s.Completed })
+	upgrade.fails("was completed", "rollback", "kv") // the data may have been restored
 	upgrade.succeeds("", to("1.0.0")...)
 	upgrade.fails("ship its package", to("1.0.2")...)
 	runs("1.0.0")
@@ -102,7 +104,7 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 
 	ship(build("1.0.4", "drop", "contract"))
 	migrationWhen(t, c, "drop", isMigrated)
-	upgrade.fails("the contract migration drop of kv 1.0.4 has run", to("1.0.0")...)
+	upgrade.fails("with the reason contract in", to("1.0.0")...)
 	runs("1.0.4")
 }
 

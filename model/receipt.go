@@ -27,8 +27,8 @@ type Receipt struct {
 
 	Members []ReceiptMember `json:"members"`
 
-	// Ignored holds those of IgnoreAlerts, IgnoreBlackout and IgnoreUnapproved that the run had, and Alerts the alerts that it has
-	// accepted. Release 1.5 rejects a receipt with either.
+	// Ignored holds those of IgnoreAlerts, IgnoreBlackout, IgnoreUnapproved and IgnoreData that the run had, and Alerts the alerts
+	// that it has accepted. Release 1.5 rejects a receipt with either.
 	Ignored []string `json:"ignored,omitempty"`
 	Alerts  []string `json:"accepted-alerts,omitempty"`
 

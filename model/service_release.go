@@ -14,7 +14,7 @@ type ReleaseData struct {
 	Next []string `json:"next,omitempty"`
 	// Change is the first event since it last ran there that has ended that promise, or "".
 	Change string `json:"change,omitempty"`
-	Backup string `json:"backup,omitempty"` // the place of the backup before Change, if one was made
+	Backup string `json:"backup,omitempty"` // names the backup before Change, if one was made
 }
 
 // EarlierRelease is a ServiceRelease, as the list of services shows it.

@@ -21,7 +21,7 @@ var ServiceUpgrade = spec.Kind{
 	Phrases: spec.Phrases{
 		Check: "the checks", OwnCheck: "its trial run", Checks: "all checks",
 		Rollback:        "every host is reverted to its previous version, one at a time",
-		AfterCompletion: "stage a package of the same or a later version",
+		AfterCompletion: "return to an earlier release with --to, or ship a later one",
 		Choices: spec.Choices{
 			Rollback: spec.Offer("theseus system upgrade rollback", "every host is reverted to its previous version"),
 			Complete: Self.Choices.Complete,

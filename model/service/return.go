@@ -62,7 +62,7 @@ func Misfit(to model.Archive, releases []model.ServiceRelease, in model.Instance
 	}
 	backup := "Theseus has no backup from before that"
 	if data[i].Backup != "" {
-		backup = "the backup from before that was made in " + data[i].Backup
+		backup = "the backup from before that is " + data[i].Backup
 	}
 	return fmt.Sprintf("the data of %s may no longer fit %s: %s; %s", place, to.Version, data[i].Change, backup)
 }

@@ -203,6 +203,12 @@ func (p Past) Since(seen string) (all []*model.Upgrade, newest string, err error
 	return all, newest, nil
 }
 
+// EndedAfter returns this cluster's history entries that have ended after a time, oldest first.
+func (p Past) EndedAfter(at string) ([]*model.Upgrade, error) {
+	all, _, err := p.Since(string(historyKey(0))) // no entry has that key
+	return slices.DeleteFunc(all, func(u *model.Upgrade) bool { return u.Ended <= at }), err
+}
+
 // HistoryItem finds an entry of View.History by run ID, or the latest run by upgrade ID. Both may be short.
 func HistoryItem(all []model.Upgrade, id string) (u model.Upgrade, found bool) {
 	i := slices.IndexFunc(all, func(u model.Upgrade) bool { return target.Is(id, u.RunID()) })

@@ -44,9 +44,8 @@ func beginReturn(e entry, u *model.Upgrade) error {
 	if !fits && !slices.Contains(u.Options.Ignore, model.IgnoreData) || d.Attempting(u.Archive) || u.Outage != nil {
 		return ErrConflict
 	}
-	// The operator may have restored the data. Unless the present version serves from it, no revert may start that version.
-	if !fits && u.NoReturn == nil && !slices.ContainsFunc(instances, func(in model.Instance) bool { return in.Healthy }) {
-		u.NoReturn = &model.NoReturn{At: e.at, Reason: "the data may have been restored, and " + u.From + " does not serve from it"}
+	if !fits {
+		assumeRestore(e, u, instances)
 	}
 	if err := suspendJobs(e, u.Archive, instances); err != nil {
 		return err
@@ -57,6 +56,15 @@ func beginReturn(e entry, u *model.Upgrade) error {
 		})
 		return nil
 	})
+}
+
+// assumeRestore keeps the later version off data that the operator may have restored. A revert may start that version only while
+// it still serves, so there is no soak.
+func assumeRestore(e entry, u *model.Upgrade, instances []model.Instance) {
+	u.Options.Soak, u.Options.Hold = 0, false
+	if u.NoReturn == nil && !slices.ContainsFunc(instances, func(in model.Instance) bool { return in.Healthy }) {
+		u.NoReturn = &model.NoReturn{At: e.at, Reason: "the data may have been restored, and " + u.From + " does not serve from it"}
+	}
 }
 
 func uses(instances []model.Instance, service, cluster string) bool {
@@ -137,6 +145,9 @@ func noteAttempt(e entry, a model.Attempt, j model.Job) error {
 			return err
 		}
 		backup = backupOf(u, a.Service)
+		if backup != "" && phase == model.Contract { // its host has made a later one
+			backup = "the one on " + a.Host + " with the reason contract in `theseus service show " + a.Service + "`"
+		}
 	}
 	return noteChange(e, a.Service, change, backup, func(release model.Archive, d model.ReleaseData) bool {
 		isOwn := release.Build(a.Service) != nil && release.Build(a.Service).Image == a.Image

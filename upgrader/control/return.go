@@ -41,7 +41,7 @@ func (s *Service) Return(ctx context.Context, q ReturnRequest) (id string, err e
 	name, _, _ := strings.Cut(target.Name(ctx), "@")
 	if !target.Chosen(ctx) || !target.IsPackage(name) || name == target.Own {
 		return "", model.Problemf(model.Malformed, "only a service returns to an earlier release: "+
-			"name its package, as in `theseus system upgrade rollback shop --to 1.4.1`")
+			"name its package, as in `theseus system upgrade rollback shop --to 1.4.1`, or in the header %s", target.Header)
 	}
 	o, err := ParseStart(q.Options, time.Now())
 	if err != nil {
@@ -66,8 +66,13 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 			"first complete an upgrade of every member to this release", fsm.WayBackLevel, p.Cluster.Level)
 	}
 	open := openUpgrade(p, name)
-	if open != nil && cameFrom(open, q.Version, o) {
+	isLive := open != nil && !service.Replaceable(open, p.Members, p.ServiceData)
+	if isLive && cameFrom(open, q.Version, o) {
 		return open.ID, s.rollBackInstead(ctx, open, q)
+	}
+	if isLive && !open.Archive.Return && service.HasVersion(open.Archive, q.Version) {
+		return "", model.Problemf(model.Conflict, "%s is not completed, so that is no earlier release: `%s` returns to %s",
+			kind.Of(open).Name(open.Archive), kind.Command(open, "rollback"), open.From)
 	}
 	isRepeated := open != nil && open.Archive.Return && service.HasVersion(open.Archive, q.Version) && sameHosts(open, o)
 	if isRepeated && open.Status() != "failed" && open.Rollback == "" && open.Phase != model.PhaseReverting {
@@ -81,7 +86,7 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 	if slices.ContainsFunc(instances, func(in model.Instance) bool { return !in.Healthy }) {
 		o.Options.Ignore = append(slices.Clone(o.Options.Ignore), model.IgnoreUnhealthy) // which may be why the operator goes back
 	}
-	if isRepeated && !service.Replaceable(open, p.Members, p.ServiceData) {
+	if isRepeated && isLive {
 		return open.ID, s.repeatReturn(ctx, p, open, o, q.By)
 	}
 	isElsewhere := func(in model.Instance) bool { return in.Image != to.Build(in.Service).Image }
@@ -180,8 +185,11 @@ func (s *Service) findRelease(p ledger.Picture, name, version string) (model.Arc
 	if len(releases) > 0 && releases[0].Archive.Service != name {
 		return model.Archive{}, model.Problemf(model.NotFound, "%s is a part of the package %s: give that name", name, releases[0].Archive.Service)
 	}
-	return model.Archive{}, model.Problemf(model.NotFound, "no release %.64q of %s is on record: %s", version, name,
-		cmp.Or(returnHint(p, releases), "there is none to return to, and `theseus service list` shows the services"))
+	if len(releases) == 0 && !slices.Contains(adoptedServices(p), name) {
+		return model.Archive{}, model.Problemf(model.NotFound, "no host has adopted %q: see `theseus service list`", name)
+	}
+	return model.Archive{}, model.Problemf(model.NotFound, "no completed release %.64q of %s is on record: %s", version, name,
+		cmp.Or(returnHint(p, releases), "there is none to return to"))
 }
 
 // returnHint names the versions that a package can return to, or returns "" if there is none.

@@ -31,7 +31,7 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 // overridesOf names the team's controls that a run was told to ignore. The other findings stay out, so that an older CLI can
 // verify the receipt of a run that uses nothing new.
 func overridesOf(o model.Options) (names []string) {
-	for _, name := range []string{model.IgnoreAlerts, model.IgnoreBlackout, model.IgnoreUnapproved} {
+	for _, name := range []string{model.IgnoreAlerts, model.IgnoreBlackout, model.IgnoreUnapproved, model.IgnoreData} {
 		if slices.Contains(o.Ignore, name) {
 			names = append(names, name)
 		}

@@ -29,6 +29,10 @@ type Maker struct {
 // completed right after it finishes, and members may still be reporting their probes.
 const settleDelay = time.Second
 
+// lookBack is how far a new leader looks into the history for runs that have left the record before their receipt. An older run may
+// lack one because it is no longer kept.
+const lookBack = time.Hour
+
 // Run issues receipts until ctx is done.
 func (m *Maker) Run(ctx context.Context) error {
 	for logged := ""; ; {
@@ -61,7 +65,7 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 		m.past, m.due = "", ""
 		return false, nil
 	}
-	p, u, past, err := m.look()
+	p, u, past, err := m.look(now)
 	if errors.Is(err, fsm.ErrNotFound) { // there are no records yet
 		return false, nil
 	}
@@ -76,14 +80,14 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 		return true, nil
 	}
 	CollectImpact(ctx, m.Cluster, p.Members)
-	if p, u, _, err = m.look(); err != nil || u == nil {
+	if p, u, _, err = m.look(now); err != nil || u == nil {
 		return false, err
 	}
 	return true, m.make(ctx, p, *u)
 }
 
 // look returns an upgrade whose outcome has no receipt, or nil. past is the key of the newest history entry.
-func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err error) {
+func (m *Maker) look(now time.Time) (p ledger.Picture, u *model.Upgrade, past string, err error) {
 	err = m.Records.View(func(v *fsm.View) error {
 		if p, err = ledger.Read(v); err != nil {
 			return err
@@ -93,6 +97,13 @@ func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err err
 			return err
 		}
 		past = newest
+		if m.past == "" {
+			recent, err := fsm.Past{View: v}.EndedAfter(model.Stamp(now.Add(-lookBack)))
+			if err != nil {
+				return err
+			}
+			ended = append(recent, ended...)
+		}
 		for _, one := range slices.Concat(ended, []*model.Upgrade{p.Release}, p.Runs) {
 			lacks, err := needsReceipt(v, one, slices.Contains(ended, one))
 			if err != nil {

@@ -33,6 +33,9 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 		if len(Bound(p, up)) == 0 {
 			why += ", and can be rolled back until then"
 		}
+		if up.OfServices() && (service.HasWork(up) || service.Unfinalized(up) != "") {
+			why += "; its completion runs a contract migration or finalize, so the next package does not end the soak"
+		}
 	}
 	return model.Problemf(model.Conflict, "%s %s; to stage another package, complete it first: `%s`", runName(up), why, how)
 }

@@ -272,6 +272,9 @@ func failedWait(p ledger.Picture, run *model.Upgrade) *view.WaitingFor {
 	}
 	if isRolledBack(up) {
 		w.Options = []choice{offerOn(up, "start", "upgrade to the new version again")}
+		if up.Archive.Return {
+			w.Options = []choice{offerOn(up, "start", "return to that version again")}
+		}
 	}
 	if p.Cluster.FailedBefore(up.Archive) != "" {
 		w.Options = []choice{chooseForce(up)}

@@ -304,3 +304,13 @@ func TestTeams_ReturnIsNoSuccessWhileAnUpgradeRolls(t *testing.T) {
 		e.wantRefusal(e.send(e.team("blog"), "blog", "return", "1.0.0"), "(working) and not completed")
 	})
 }
+
+func TestTeams_TheseusWaitsForTheLastTurnOfAService(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		id := e.release("blog", sound, "soak 1h probation 10s")
+		e.until("the first turn", func() bool { return e.ByID(id).Turn != nil })
+		own := e.upgradeTheseus("soak 1h")
+		e.until("a turn of Theseus", func() bool { return e.ByID(own).Turn != nil })
+		e.wantVersion("blog", 1)
+	})
+}
