@@ -2,6 +2,7 @@ package receipt
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -68,7 +69,7 @@ func TestReceipt_ScheduledPatch(t *testing.T) {
 	retry := model.Upgrade{ID: "q", Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
 	l.must(fsm.New(fsm.OpHostsStart, fsm.HostsStart{Closes: "monday", Upgrade: retry}),
 		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "q", From: model.PhaseChecking, To: model.PhaseFailed}))
-	if _, due, _, err := m.look(); due != nil || err != nil {
+	if _, due, _, err := m.look(time.Now()); due != nil || err != nil {
 		t.Errorf("a repeated failure is due for a receipt: %+v, %v", due, err)
 	}
 }
