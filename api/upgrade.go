@@ -89,7 +89,8 @@ func (a *API) returnService(r *http.Request, version string, ignore []string) (i
 	if slices.ContainsFunc(ignore, func(risk string) bool { return risk != model.IgnoreData }) {
 		return 0, nil, model.Problemf(model.Malformed, "ignore: a return to a version runs no undo, so only data can be ignored")
 	}
-	id, err := a.Control.Return(r.Context(), control.ReturnRequest{Version: version, Options: options, DataFits: len(ignore) > 0, By: rest.User(r)})
+	q := control.ReturnRequest{Version: version, Options: options, DataFits: len(ignore) > 0, By: rest.User(r)}
+	id, err := a.Control.Return(r.Context(), q)
 	if err != nil || id == "" {
 		return http.StatusNoContent, nil, err
 	}

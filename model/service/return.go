@@ -100,7 +100,8 @@ func returnRefusal(b model.ServiceBuild, in model.Instance) string {
 	const remedy = "choose another version, or leave that host out with --on"
 	switch {
 	case manifest.Lower(in.Version, b.Version):
-		return fmt.Sprintf("%s %s is later than %s, which runs there: ship its package, so that its migrations run", b.Name, b.Version, in.Version)
+		return fmt.Sprintf("%s %s is later than %s, which runs there: ship its package, so that its migrations run",
+			b.Name, b.Version, in.Version)
 	case !slices.Contains(in.Earlier, model.ShortImage(b.Image)):
 		return fmt.Sprintf("it does not keep the files of %s %s: %s", b.Name, b.Version, remedy)
 	}

@@ -183,7 +183,8 @@ func (s *Service) findRelease(p ledger.Picture, name, version string) (model.Arc
 		}
 	}
 	if len(releases) > 0 && releases[0].Archive.Service != name {
-		return model.Archive{}, model.Problemf(model.NotFound, "%s is a part of the package %s: give that name", name, releases[0].Archive.Service)
+		return model.Archive{}, model.Problemf(model.NotFound, "%s is a part of the package %s: give that name",
+			name, releases[0].Archive.Service)
 	}
 	if len(releases) == 0 && !slices.Contains(adoptedServices(p), name) {
 		return model.Archive{}, model.Problemf(model.NotFound, "no host has adopted %q: see `theseus service list`", name)
