@@ -43,17 +43,19 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, run *model.Upgra
 	each := make([][]model.Finding, len(up.Archive.Services))
 	var all sync.WaitGroup
 	var ofOutage []model.Finding
-	planOutage := sync.OnceValue(func() (planned *model.Outage) {
+	var planned *model.Outage
+	isPlanned := make(chan struct{}) // the simulator's clock would stand still during a wait for a mutex
+	all.Go(func() {
+		defer close(isPlanned)
 		planned, ofOutage = a.outageFindings(ctx, p, &up, o)
-		return planned
 	})
-	all.Go(func() { planOutage() })
 	for i, b := range up.Archive.Services {
 		all.Go(func() {
 			q := agent.ProbeQuestion{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: service.HasCommand(&up, b.Name, manifest.SafeToStop),
 				Within: agent.CommandLimit}
 			now := a.monitor.Ask(ctx, members, q)
-			dropOnlyRolling(now, planOutage(), b.Name)
+			<-isPlanned
+			dropOnlyRolling(now, planned, b.Name)
 			for _, row := range up.Members {
 				if row.Service == b.Name {
 					each[i] = append(each[i], hostFindings(&up, row, p.Members[row.ID], now, o)...)
