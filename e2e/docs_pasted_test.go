@@ -138,7 +138,7 @@ func goCaches(t *testing.T) (env []string) {
 // Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
 	listed := []string{quickstart, serviceWalk, patchWalk, estateWalk, undoWalk, auditWalk, installCluster, installDeb, installAnsible, inContainers}
-	listed = append(listed, shopWalk, readmeSelf, readmeServices)
+	listed = append(listed, shopWalk, readmeSelf, readmeServices, pipelineJob)
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}

@@ -64,7 +64,7 @@ func tryDemo(t *testing.T, bin string) {
 
 	docs := filepath.Join(builder.Root(), "docs")
 	self, services := blocksOf(t, filepath.Join(docs, readmeSelf)), blocksOf(t, filepath.Join(docs, readmeServices))
-	runBlocks(t, clone, env, login, besideColleague(self[0], packages[1]), "sh", "-eu")
+	runBlocks(t, clone, env, login, besideColleague(self[0], packages[2]), "sh", "-eu")
 	completion := []block{{
 		page:   "complete after unstage",
 		code:   "theseus system upgrade unstage\ntheseus system upgrade complete -o table\n",

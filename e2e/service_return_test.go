@@ -108,12 +108,14 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 	runs("1.0.4")
 }
 
+const pipelineJob = "applications.md#A pipeline job"
+
 func TestDocs_PipelineJob(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.TrustedKey, p.Prepare = 1, "", lab.WithServices })
 	ctx, m := testContext(t), c.Members[0]
 	check(t, lab.ShellService{Name: "shop", Fields: healthByFiles.Fields}.Adopt(ctx, c))
-	script := blocksOf(t, filepath.Join(builder.Root(), "docs", "applications.md#A pipeline job"))[0].code
+	script := blocksOf(t, filepath.Join(builder.Root(), "docs", pipelineJob))[0].code
 	check(t, os.WriteFile(m.Dir+"/build", []byte("#!/bin/sh\necho $1 >dist/version\n"), 0o755))
 	check(t, os.WriteFile(m.Dir+"/smoke-test", []byte("#!/bin/sh\ntest $BUILD_NUMBER != $BAD\n"), 0o755))
 	env := append(c.Environment(m), "PATH="+binaries(t, v100)+":"+os.Getenv("PATH"), "HOME="+t.TempDir(), "THESEUS_PROBATION=0s")
