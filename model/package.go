@@ -15,7 +15,7 @@ type Rules struct {
 	Backup time.Duration `json:"backup,omitempty"` // maximum age of the latest backup
 
 	// Companions maps the name of another system to its compatible versions, such as ">= 3.4, <
-	// 3.6". Operators record the installed versions in CompanionsProfile.
+	// 3.6". Operators record the installed versions in CompanionsProfile. In a return, "" accepts any version.
 	Companions map[string]string `json:"companions,omitempty"`
 	// Settings maps a param of SettingsProfile to its required value.
 	Settings map[string]string `json:"settings,omitempty"`

@@ -179,6 +179,12 @@ func originOf(a model.Archive, instances []model.Instance, members map[string]mo
 			origin.Version = in.Version
 		}
 	}
+	if a.Rules != nil { // it relies on the same services, in versions that are not known
+		origin.Rules = &model.Rules{Companions: map[string]string{}}
+		for name := range a.Rules.Companions {
+			origin.Rules.Companions[name] = ""
+		}
+	}
 	return service.ReturnTo(origin)
 }
 

@@ -133,6 +133,15 @@ func (o *Outage) drain(ctx context.Context, s host.Service) (err error) {
 	return o.Save()
 }
 
+// DrainOne repeats the drain command of a service.
+func (o *Outage) DrainOne(ctx context.Context, service string) error {
+	s, err := o.manifestOf(ctx, service)
+	if err != nil {
+		return err
+	}
+	return o.drain(ctx, s)
+}
+
 // ServesAnew reports whether an instance was started since its drain, as by a maintainer script.
 func (o *Outage) ServesAnew(r Reading) bool {
 	process, drained := o.Journal.Processes[r.Service]

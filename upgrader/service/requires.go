@@ -131,6 +131,9 @@ func backupFindings(service string, maxAge time.Duration, last, now time.Time) [
 func companionFindings(ranges map[string]string, members map[string]model.Member, o model.Options,
 	recorded map[string]any) (found []model.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(ranges)) {
+		if ranges[name] == "" {
+			continue
+		}
 		hosts := companionHosts(name, members, o)
 		if len(hosts) == 0 {
 			if text, _ := recorded[name].(string); !manifest.InRange(ranges[name], text) {

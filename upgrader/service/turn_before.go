@@ -172,7 +172,10 @@ func (t *turn) recheck(ctx context.Context) error {
 	if t.handsOver() && t.Before.Healthy[t.Self.ID] {
 		return step.Failure("it leads " + t.Build.Name + " again")
 	}
-	return t.Admit(ctx, t.scope())
+	if err := t.Admit(ctx, t.scope()); err != nil || t.Row.Boot == t.Self.Boot {
+		return err
+	}
+	return t.DrainOne(ctx, t.Build.Name) // the host may have booted since the drain, and serve again
 }
 
 // passPoint records the point of no return, unless reason is empty. If an operator has requested a stop or a

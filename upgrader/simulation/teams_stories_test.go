@@ -314,3 +314,23 @@ func TestTeams_TheseusWaitsForTheLastTurnOfAService(t *testing.T) {
 		e.wantVersion("blog", 1)
 	})
 }
+
+func TestTeams_ReturnToTheAdoptedVersionStaysLinked(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		e.ship("cart", "")
+		api := e.release("api", sound, "soak 1h probation 10s")
+		e.until("a turn of api", func() bool { return e.ByID(api).Turn != nil })
+		e.send(e.team("cart"), "cart", "return", "1.0.0")
+		e.finish(e.team("cart").id)
+		e.wantVersion("cart", 0)
+	})
+}
+
+func TestTeams_DrainIsRepeatedAfterAPowerCut(t *testing.T) {
+	tellTeams(t, func(e teams) {
+		id := e.release("blog", sound, "soak 0s")
+		e.until("the end of a drain", func() bool { return e.ByID(id).Member("n1").Step == model.StepLeaving })
+		e.powerOff(e.member("n1"), 10*time.Second)
+		e.finish(id)
+	})
+}
