@@ -67,3 +67,24 @@ func TestReturn_RefusesOtherTrees(t *testing.T) {
 	refuses(first, "does not keep")
 	f.wantRunning("1.1.1")
 }
+
+func TestReturn_AfterARevocation(t *testing.T) {
+	t.Parallel()
+	f, next := installed(t), hosttest.NewKey(t)
+	hosttest.Must(f.adopt(f.build("1.0.0"), f.key.Public(), next.Public()))
+	baseline, byStolen, byNext := f.app().Image, f.stage("1.0.1"), f.withKey(next).stage("1.0.2")
+	for _, image := range []string{byStolen, byNext, f.withKey(next).stage("1.0.3")} {
+		f.switchTo(image)
+	}
+	one := hosttest.KeyList(model.KeyList{}, f.key, nil, f.key, next)
+	f.relay(next, one, hosttest.KeyList(one, next, []model.TrustedKey{{Name: "stolen", Key: f.key.Public()}}, next))
+
+	for image, why := range map[string]string{baseline: "a key has been revoked", byStolen: "no longer trusted"} {
+		_, err := f.Return(t.Context(), "app", image)
+		f.wantProblem(err, model.Refused, why)
+		_, err = f.Host.Run(t.Context(), "app", image, "check")
+		f.wantProblem(err, model.Refused, why)
+	}
+	f.returnTo(byNext)
+	f.wantRunning("1.0.2")
+}

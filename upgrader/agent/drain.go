@@ -153,6 +153,7 @@ func (o *Outage) oweUndrain(service, image string) error {
 	switch {
 	case o.isOnly(service):
 		o.only.Journal.Undrain = image
+		o.only.Journal.Drained = o.only.Before.ByMember[o.Self.ID].Process
 		return o.Save()
 	case image == "":
 		return durable.Remove(o.Journals().ServicePath(service))

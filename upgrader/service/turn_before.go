@@ -172,10 +172,18 @@ func (t *turn) recheck(ctx context.Context) error {
 	if t.handsOver() && t.Before.Healthy[t.Self.ID] {
 		return step.Failure("it leads " + t.Build.Name + " again")
 	}
-	if err := t.Admit(ctx, t.scope()); err != nil || t.Row.Boot == t.Self.Boot {
+	if err := t.Admit(ctx, t.scope()); err != nil || !t.mayServeAnew() {
 		return err
 	}
-	return t.DrainOne(ctx, t.Build.Name) // the host may have booted since the drain, and serve again
+	return t.DrainOne(ctx, t.Build.Name)
+}
+
+// mayServeAnew reports whether the instance of the last survey may have been started since its drain, as by a boot of its host.
+func (t *turn) mayServeAnew() bool {
+	if process := t.Before.ByMember[t.Self.ID].Process; process != "" {
+		return process != t.Journal.Drained
+	}
+	return t.Row.Boot != t.Self.Boot
 }
 
 // passPoint records the point of no return, unless reason is empty. If an operator has requested a stop or a

@@ -15,6 +15,8 @@ type Service struct {
 	Turn string `json:"turn"` // see TurnKey
 	// Undrain is the image whose undrain command is still to run, or "".
 	Undrain string `json:"undrain,omitempty"`
+	// Drained identifies the process that was drained, or is "" if that is not known.
+	Drained string `json:"drained,omitempty"`
 	Stage   Stage  `json:"stage,omitempty"`
 	// AfterStart is set from a switch until the after-start command has run.
 	AfterStart bool `json:"after-start,omitempty"`
