@@ -126,6 +126,7 @@ thorough-simulations:
 	$(GO) test $(limit) -timeout=2h -tags thorough -run 'TestStress_(LargeCluster|RollbackAtManySizes)|_ThousandHosts' \
 		-json $(simulator) ./upgrader ./upgrader/rollout
 	$(GO) test $(limit) -run TestEstate_Sweep -json $(simulator) -estates 1000 -every-step
+	$(GO) test $(limit) -timeout=2h -run TestTeams_Sweep -json $(simulator) -teams 300
 	$(GO) test $(limit) -timeout=2h -run '$(long-simulations)|TestOutage_Sweep' -json $(simulator) -every-step
 	$(GO) test $(limit) -timeout=12h -run TestYear_Sweep -json $(simulator) -years 1000 -weeks 52
 
