@@ -60,7 +60,10 @@ func TestService_TeamsDeployAtOnce(t *testing.T) {
 	checkAccessible(t, page)
 	check(t, page.Click("upgrade to blog 1.0.2"))
 	confirm(t, page, "Roll back to blog 1.0.1")
-	check(t, page.Await("rolled back"))
+	check(t, lab.Until(ctx, "the end of the rollback", func() (bool, error) {
+		out, err := upgrade.run([]string{"status", "blog@1.0.2", "-o", "json"})
+		return strings.Contains(out, `"roll-back": "done"`), err
+	}))
 	prints(t, c, "run list", "blog 1.0.2", "git 1.0.2", "kv 1.0.1", "shop 1.0.2")
 	for name, want := range map[string]string{"blog": "1.0.1", "git": "1.0.2", "kv": "1.0.1", "shop": "1.0.2"} {
 		for _, m := range c.Members {
