@@ -15,6 +15,7 @@ type hostScenario struct {
 	reboot       []int           // the hosts to reboot
 	together     []estateRun     // if set, these runs replace the patch and the reboot
 	outage       *outageScenario // if set, an upgrade of the till replaces them
+	teams        *teamsScenario  // if set, the teams' releases replace them
 	maintenances []maintenance
 	via          int // the host that receives the requests, while it answers
 	probation    time.Duration
@@ -54,6 +55,7 @@ func hostKinds() []kind {
 		{"host-estate", 3, drawEstate},
 		{"host-undo", 2, drawHostUndo},
 		{"host-outage", 3, drawOutage},
+		{"teams", 0, drawTeams},
 	}
 }
 

@@ -22,6 +22,7 @@ const (
 	withKV     workload = iota
 	withEstate          // estateClusters
 	withTill
+	withTeams // teamsRun installs them
 )
 
 // hostSet is a cluster of Debian hosts with a workload, which consecutive runs share. Its zero value has no hosts.
@@ -83,6 +84,8 @@ func (s *hostSet) boot(ctx context.Context, a *artifacts, w workload, excess int
 		return s.installEstate(ctx, excess)
 	case withTill:
 		return s.installTill(ctx)
+	case withTeams:
+		return nil
 	}
 	if err := s.InstallKV(ctx, a.builder, s.apt); err != nil {
 		return err

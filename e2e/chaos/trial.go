@@ -35,6 +35,8 @@ func (o options) try(ctx context.Context, a *artifacts, hosts *hostSet, place, n
 	switch {
 	case s.hosts != nil && s.hosts.outage != nil:
 		on = outageRun{o.newHostRun(a, *s.hosts, hosts, n)}
+	case s.hosts != nil && s.hosts.teams != nil:
+		on = &teamsRun{hostRun: o.newHostRun(a, *s.hosts, hosts, n)}
 	case s.hosts != nil:
 		on = o.newHostRun(a, *s.hosts, hosts, n)
 	default:
