@@ -2,9 +2,9 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale, fleet, observers, estate, stock, list, patroni, resting and package
-//	bench NAME     one of: service, patch, undo, offline, backfill, turn, waves, tree, stage, memory, changes,
-//	               rollout, handover, busy, hostile, reads, traffic, writes, idle, loss, etcd, drain, trial
+//	bench          all the names in the next entry
+//	bench NAME     one of: service, patch, undo, offline, backfill, turn, waves, tree, releases, teams, stage, memory,
+//	               changes, rollout, handover, busy, hostile, reads, traffic, writes, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench observers  an upgrade of Theseus in waves and without, beside the last release; -sides chooses among them
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
@@ -14,6 +14,9 @@
 //	bench patroni  what the clients of a Patroni stack notice of a maintenance and a patch, beside switchovers by hand
 //	bench resting  the CPU that an idle host of that stack spends on Theseus, beside the last release
 //	bench package  an upgrade with the package for one platform, beside the last release with its full zip
+//	bench files    a release of 100,000 files, beside one of 10,000
+//	bench services releases of 50 services at once, beside 5
+//	bench year     the history, the status and the dashboard after a thousand releases
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
 // the size of fleet and list. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
@@ -43,7 +46,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "observers", "estate", "stock", "list", "patroni", "resting", "package"}
+var onRequest = []string{"scale", "fleet", "observers", "estate", "stock", "list", "patroni", "resting", "package", "files", "services", "year"}
 
 type measure struct {
 	name string
@@ -60,6 +63,8 @@ var measures = []measure{
 	{"turn", turn},
 	{"waves", waves},
 	{"tree", tree},
+	{"releases", releases},
+	{"teams", teams},
 	{"stage", stage},
 	{"memory", memory},
 	{"changes", changes},
@@ -84,6 +89,9 @@ var measures = []measure{
 	{"patroni", patroni},
 	{"resting", resting},
 	{"package", platformPackage},
+	{"files", manyFiles},
+	{"services", manyServices},
+	{"year", year},
 }
 
 func main() {
