@@ -17,8 +17,9 @@ import (
 // Host is what a member may do with the services of its host, either directly or through the
 // root helper. Its methods may be called concurrently, and repeated after a crash.
 type Host interface {
-	// Services lists the adopted and the registered services by name. It runs no command, and is cheap.
-	Services(ctx context.Context) ([]Service, error)
+	// Services lists the adopted and the registered services by name, or only those that are named. It runs no
+	// command, and reads a few files for each.
+	Services(ctx context.Context, only ...string) ([]Service, error)
 
 	// Install verifies a package and unpacks its trees for the services that were adopted
 	// here. Trees that are there already are kept. lists are the cluster's signed key lists.

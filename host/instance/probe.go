@@ -82,11 +82,7 @@ func withProcesses(ctx context.Context, s records.Service, v records.View, p hos
 	}
 	// systemd is asked last, because a probe may start the service through its socket.
 	ctx, u := context.WithoutCancel(ctx), unit.Unit{Name: v.Unit, Timeout: records.SystemdLimit}
-	ask := u.State
-	if v.Current.Registered { // it needs no Proof
-		ask = u.Glance
-	}
-	now, err := ask(ctx)
+	now, err := u.Glance(ctx)
 	if err == nil && len(v.Companions) > 0 && !now.Changing {
 		p.Companions, err = u.Trouble(ctx, v.Companions, v.Boot == records.BootID())
 	}

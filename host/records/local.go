@@ -29,10 +29,13 @@ func OpenLocal(c host.Config) Local {
 func (l Local) Service(name string) Service { return Service{l.Root, name} }
 
 // Services implements host.Host. It needs only read access.
-func (l Local) Services(context.Context) ([]host.Service, error) {
+func (l Local) Services(_ context.Context, only ...string) ([]host.Service, error) {
 	dirs, err := ServicesBelow(l.Root)
 	var all []host.Service
 	for _, s := range dirs {
+		if len(only) > 0 && !slices.Contains(only, s.Name) {
+			continue
+		}
 		if described, listed := s.describe(); listed {
 			all = append(all, described)
 		}

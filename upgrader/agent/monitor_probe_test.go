@@ -27,7 +27,7 @@ type scripted struct {
 // unreachable is the probe result when the root helper does not answer.
 var unreachable = host.Probe{Reason: "unreachable"}
 
-func (h *scripted) Services(context.Context) ([]host.Service, error) {
+func (h *scripted) Services(context.Context, ...string) ([]host.Service, error) {
 	return []host.Service{{Name: "app", Version: "1.0", Image: "tree", Timeout: time.Minute, ProbeLimit: 10 * time.Second, Threshold: 3, Place: host.Place{Unit: h.unit}}}, nil
 }
 

@@ -49,7 +49,7 @@ func (h fakeHost) with(ctx context.Context, service string, do func(*instance)) 
 	return nil
 }
 
-func (h fakeHost) Services(ctx context.Context) (all []host.Service, err error) {
+func (h fakeHost) Services(ctx context.Context, _ ...string) (all []host.Service, err error) {
 	if err := h.pause(ctx, laneList); err != nil {
 		return nil, err
 	}

@@ -11,7 +11,8 @@ import (
 
 // This file answers the frequent questions from single properties.
 
-// Glance is State for a probe. For a service that runs undisturbed, it sets only Active and Invocation.
+// Glance is State for a probe. For a service that runs undisturbed, it sets only Active, Invocation, Program, Args and
+// Processes.
 func (u Unit) Glance(ctx context.Context) (State, error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
@@ -19,14 +20,16 @@ func (u Unit) Glance(ctx context.Context) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	service, err := b.single(ctx, u.Name, ofService, "NRestarts") // after the ID, so that a death never looks like a plain restart
+	// NRestarts comes after the ID, so that a death never looks like a plain restart.
+	service, err := b.single(ctx, u.Name, ofService, "NRestarts", "ExecStart", "MainPID", "ControlGroup")
 	if err != nil || !p.active() || p.hasJob() || service.restarts() > 0 {
 		return u.State(ctx)
 	}
 	if system, err := b.systemState(ctx); err != nil || system == "stopping" {
 		return u.State(ctx)
 	}
-	return State{Active: true, Invocation: p.invocation()}, nil
+	return State{Active: true, Invocation: p.invocation(),
+		Program: service.program(), Args: service.args(), Processes: service.processes()}, nil
 }
 
 // Busy reports whether the unit runs, is about to, or is still stopping. It asks for no property: systemd would try to load

@@ -13,7 +13,7 @@ import (
 
 // Service returns an adopted service.
 func (c *Config) Service(ctx context.Context, name string) (host.Service, error) {
-	all, err := c.Host.Services(ctx)
+	all, err := c.Host.Services(ctx, name)
 	if err != nil {
 		return host.Service{}, err
 	}

@@ -32,7 +32,7 @@ type stubHost struct {
 	r *Rig
 }
 
-func (h stubHost) Services(context.Context) ([]host.Service, error) {
+func (h stubHost) Services(context.Context, ...string) ([]host.Service, error) {
 	defer h.r.Lock()()
 	return slices.Clone(h.r.Services), nil
 }

@@ -62,7 +62,7 @@ func (m *machine) result(call string) host.Result {
 // waits for them on a mutex, and synctest's clock does not advance during that wait.
 type fakeHost struct{ *process }
 
-func (h fakeHost) Services(context.Context) ([]host.Service, error) {
+func (h fakeHost) Services(context.Context, ...string) ([]host.Service, error) {
 	defer h.lock()()
 	if h.released {
 		return nil, nil
