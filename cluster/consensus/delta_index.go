@@ -19,6 +19,8 @@ const (
 	deltaSkip = 3 * deltaBlock
 	// shortestCopy is the minimum length of a match.
 	shortestCopy = 64
+	// firstRead is the number of bytes that are compared first. Most matches of a tar's padding end within them.
+	firstRead = 512
 )
 
 // deltaIndex finds the ranges that a piece shares with a base. It is safe for concurrent use.
@@ -61,7 +63,7 @@ func (x *deltaIndex) Append(delta, piece []byte) ([]byte, error) {
 	for at := 0; at+deltaAnchor <= len(piece); at++ {
 		if slot, tag := x.slot(piece[at:]); *slot != 0 && *slot>>32 == tag {
 			if scratch == nil {
-				scratch = make([]byte, 4*deltaBlock)
+				scratch = make([]byte, 16*deltaBlock)
 			}
 			offset := int64(uint32(*slot)-1) * deltaBlock
 			before, after, err := x.extend(piece[done:at], piece[at:], offset, scratch)
@@ -90,7 +92,7 @@ func (x *deltaIndex) Append(delta, piece []byte) ([]byte, error) {
 // right match it from offset on.
 func (x *deltaIndex) extend(left, right []byte, offset int64, scratch []byte) (before, after int, err error) {
 	for equal := true; equal && after < len(right) && offset+int64(after) < x.size; {
-		theirs := scratch[:min(int64(len(scratch)), int64(len(right)-after), x.size-offset-int64(after))]
+		theirs := scratch[:min(nextRead(after, scratch), int64(len(right)-after), x.size-offset-int64(after))]
 		if n, err := x.base.ReadAt(theirs, offset+int64(after)); n < len(theirs) {
 			return 0, 0, fmt.Errorf("read the base of a delta: %w", err)
 		}
@@ -102,7 +104,7 @@ func (x *deltaIndex) extend(left, right []byte, offset int64, scratch []byte) (b
 		after += n
 	}
 	for equal := true; equal && before < len(left) && int64(before) < offset; {
-		theirs := scratch[:min(int64(len(scratch)), int64(len(left)-before), offset-int64(before))]
+		theirs := scratch[:min(nextRead(before, scratch), int64(len(left)-before), offset-int64(before))]
 		if n, err := x.base.ReadAt(theirs, offset-int64(before+len(theirs))); n < len(theirs) {
 			return 0, 0, fmt.Errorf("read the base of a delta: %w", err)
 		}
@@ -113,4 +115,9 @@ func (x *deltaIndex) extend(left, right []byte, offset int64, scratch []byte) (b
 		}
 	}
 	return before, after, nil
+}
+
+// nextRead returns how many bytes to compare after so many have matched.
+func nextRead(matched int, scratch []byte) int64 {
+	return int64(min(firstRead+16*matched, len(scratch)))
 }

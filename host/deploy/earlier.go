@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/host"
@@ -29,16 +30,23 @@ func checkEarlier(l records.Local, s records.Service, v records.View, image stri
 		}
 	}
 	dir := s.TreeDir(image)
-	changes, err := tree.Changes(dir, s.Index(image))
-	if err != nil {
-		return fmt.Errorf("check the tree of %s %s: %w", s.Name, t.Manifest.Version, err)
-	}
+	var changes []tree.Change
+	var exposes bool
+	var walks errgroup.Group // both at once, because a drained instance may be waiting
+	walks.Go(func() (err error) {
+		changes, err = tree.Changes(dir, s.Index(image))
+		return err
+	})
+	walks.Go(func() (err error) {
+		exposes, err = tree.Layout{Root: s.Root, Paths: v.Paths, Links: v.Links}.Exposes(s.TreeDir(v.Current.Image), dir)
+		return err
+	})
+	err = walks.Wait() // a change explains an error of the other walk
 	if len(changes) > 0 {
 		return host.Refused("%s in the tree %s: undo that change, or %s", changes[0], dir, records.ShipAgain)
 	}
-	exposes, err := tree.Layout{Root: s.Root, Paths: v.Paths, Links: v.Links}.Exposes(s.TreeDir(v.Current.Image), dir)
 	if err != nil {
-		return err
+		return fmt.Errorf("check the tree of %s %s: %w", s.Name, t.Manifest.Version, err)
 	}
 	if exposes {
 		return host.Refused("the tree %s would expose a file that is private now: %s", dir, records.ShipAgain)

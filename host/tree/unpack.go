@@ -26,6 +26,7 @@ func Unpack(ctx context.Context, r io.Reader, dir string, l Layout) error {
 	}
 	defer root.Close()
 	u := unpacker{Layout: l, root: root, dirs: map[string]bool{".": true}, buffer: make([]byte, 128<<10)}
+	defer u.leave()
 	for entries := tar.NewReader(r); ; {
 		h, err := entries.Next()
 		if err == io.EOF {
@@ -66,6 +67,27 @@ type unpacker struct {
 	root   *os.Root
 	dirs   map[string]bool // created so far; nothing is written through a link
 	buffer []byte
+
+	// The directory of the last file stays open, because root would open every directory of a path again for each call.
+	lastName string
+	last     *os.Root
+}
+
+// enter returns a directory that makeDir has created.
+func (u *unpacker) enter(name string) (dir *os.Root, err error) {
+	if u.last != nil && u.lastName == name {
+		return u.last, nil
+	}
+	u.leave()
+	u.lastName = name
+	u.last, err = u.root.OpenRoot(name)
+	return u.last, err
+}
+
+func (u *unpacker) leave() {
+	if u.last != nil {
+		u.last.Close()
+	}
 }
 
 func (u *unpacker) add(h *tar.Header, content io.Reader) error {
@@ -109,7 +131,11 @@ func (u *unpacker) makeDir(name string) error {
 }
 
 func (u *unpacker) writeFile(name string, h *tar.Header, content io.Reader) error {
-	f, err := u.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	dir, err := u.enter(filepath.Dir(name))
+	if err != nil {
+		return err
+	}
+	f, err := dir.OpenFile(filepath.Base(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -119,7 +145,7 @@ func (u *unpacker) writeFile(name string, h *tar.Header, content io.Reader) erro
 	}
 	// Use a past time, so that a write in the same clock tick is detected.
 	past := time.Now().Add(-2 * time.Second)
-	return u.root.Chtimes(name, past, past)
+	return dir.Chtimes(filepath.Base(name), past, past)
 }
 
 func (u *unpacker) link(name, target string) error {
