@@ -3,8 +3,12 @@ package service
 import (
 	"context"
 	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/step"
 )
 
@@ -19,13 +23,16 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 	if err != nil || len(all) < 2 || t.Upgrade.Turn.Back || service.AcceptsUnhealthy(t.Upgrade) {
 		return err
 	}
-	t.Journal.Neighbours = nil
+	var names []string
 	for _, s := range all {
-		if s.Name == t.Build.Name {
-			continue
+		if s.Name != t.Build.Name {
+			names = append(names, s.Name)
 		}
-		if r, err := t.Monitor.Probe(ctx, s.Name); err == nil && r.Healthy { // a probe error means that the service is no longer adopted
-			t.Journal.Neighbours = append(t.Journal.Neighbours, s.Name)
+	}
+	t.Journal.Neighbours = nil
+	for _, r := range t.probeNeighbours(ctx, names) {
+		if r.Healthy {
+			t.Journal.Neighbours = append(t.Journal.Neighbours, r.Service)
 		}
 	}
 	if err := ctx.Err(); err != nil {
@@ -37,13 +44,34 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 // checkNeighbours returns a failure if a saved neighbour does not serve now. An earlier crash is
 // ignored, because the restart of the upgraded service may have caused it.
 func (t *turn) checkNeighbours(ctx context.Context) (starting bool, err error) {
-	for _, name := range t.Journal.Neighbours {
-		if r, err := t.Monitor.Probe(ctx, name); err == nil && !r.Healthy && !r.Serves && !t.hasOwnUpgrade(name) {
-			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name,
+	for _, r := range t.probeNeighbours(ctx, t.Journal.Neighbours) {
+		if !r.Healthy && !r.Serves && !t.hasOwnUpgrade(r.Service) { // one may have begun during the probe
+			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", r.Service,
 				t.Build.Name, r.Reason))
 		}
 	}
 	return false, nil
+}
+
+// neighboursAtOnce limits the probes that a turn runs together.
+const neighboursAtOnce = 8
+
+// probeNeighbours returns the readings of those services that have no upgrade of their own, and are still adopted.
+func (t *turn) probeNeighbours(ctx context.Context, names []string) []agent.Reading {
+	readings := make([]agent.Reading, len(names))
+	var probes errgroup.Group
+	probes.SetLimit(neighboursAtOnce)
+	for i, name := range names {
+		if t.hasOwnUpgrade(name) {
+			continue
+		}
+		probes.Go(func() error {
+			readings[i], _ = t.Monitor.Probe(ctx, name) // after an error the reading is empty
+			return nil
+		})
+	}
+	probes.Wait()
+	return slices.DeleteFunc(readings, func(r agent.Reading) bool { return r.Service == "" })
 }
 
 // hasOwnUpgrade reports whether another upgrade of a service has begun, and is not completed.
