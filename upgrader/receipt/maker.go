@@ -1,6 +1,7 @@
 package receipt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,9 +21,8 @@ import (
 type Maker struct {
 	*node.Node
 
-	past  string // key of the last history entry that was checked
-	due   string // the run and outcome that get the next receipt
-	since time.Time
+	past  string               // key of the last history entry that was checked
+	since map[string]time.Time // when each outcome without a receipt was first seen, by dueKey
 }
 
 // settleDelay is how long an outcome must be stable before it gets a receipt. An upgrade without a soak is
@@ -58,36 +58,57 @@ func (m *Maker) Run(ctx context.Context) error {
 	}
 }
 
-// Attend issues the next due receipt, if any. waits is true while an outcome is not stable yet, or if another
-// receipt may be due.
+// Attend issues the receipts that are due, all at once because the history keeps a run only briefly. waits is true while an
+// outcome is not stable yet, or if another receipt may be due.
 func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err error) {
 	if !m.Cluster.Leading() {
-		m.past, m.due = "", ""
+		m.past, m.since = "", nil
 		return false, nil
 	}
-	p, u, past, err := m.look(now)
+	p, lacking, past, err := m.look(now)
 	if errors.Is(err, fsm.ErrNotFound) { // there are no records yet
 		return false, nil
 	}
-	if err != nil || u == nil {
-		m.past, m.due = past, ""
+	if err != nil {
 		return false, err
 	}
-	if due := u.RunID() + " " + string(outcomeOf(*u)); due != m.due {
-		m.due, m.since = due, now
+	if len(lacking) == 0 {
+		m.past, m.since = past, nil
+		return false, nil
 	}
-	if now.Sub(m.since) < settleDelay {
+	if len(m.settled(lacking, now)) == 0 {
 		return true, nil
 	}
 	CollectImpact(ctx, m.Cluster, p.Members)
-	if p, u, _, err = m.look(now); err != nil || u == nil {
+	if p, lacking, _, err = m.look(now); err != nil {
 		return false, err
 	}
-	return true, m.make(ctx, p, *u)
+	for _, u := range m.settled(lacking, now) {
+		if err := m.make(ctx, p, *u); err != nil {
+			return true, err
+		}
+	}
+	return true, nil
 }
 
-// look returns an upgrade whose outcome has no receipt, or nil. past is the key of the newest history entry.
-func (m *Maker) look(now time.Time) (p ledger.Picture, u *model.Upgrade, past string, err error) {
+func dueKey(u *model.Upgrade) string { return u.RunID() + " " + string(outcomeOf(*u)) }
+
+// settled notes the outcomes of the runs that lack a receipt, and returns those that have been stable for settleDelay.
+func (m *Maker) settled(lacking []*model.Upgrade, now time.Time) (due []*model.Upgrade) {
+	since := map[string]time.Time{}
+	for _, u := range lacking {
+		first := cmp.Or(m.since[dueKey(u)], now)
+		since[dueKey(u)] = first
+		if now.Sub(first) >= settleDelay {
+			due = append(due, u)
+		}
+	}
+	m.since = since
+	return due
+}
+
+// look returns the runs whose outcomes have no receipt, each once. past is the key of the newest history entry.
+func (m *Maker) look(now time.Time) (p ledger.Picture, lacking []*model.Upgrade, past string, err error) {
 	err = m.Records.View(func(v *fsm.View) error {
 		if p, err = ledger.Read(v); err != nil {
 			return err
@@ -109,14 +130,13 @@ func (m *Maker) look(now time.Time) (p ledger.Picture, u *model.Upgrade, past st
 			if err != nil {
 				return err
 			}
-			if lacks {
-				u = one
-				return nil
+			if lacks && !slices.ContainsFunc(lacking, func(u *model.Upgrade) bool { return u.RunID() == one.RunID() }) {
+				lacking = append(lacking, one)
 			}
 		}
 		return nil
 	})
-	return p, u, past, err
+	return p, lacking, past, err
 }
 
 // make signs a receipt and records it.

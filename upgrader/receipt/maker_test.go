@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto"
 	"crypto/x509"
+	"fmt"
 	"testing"
 	"time"
 
@@ -211,5 +212,26 @@ func TestReceipt_MemberNeverRestarted(t *testing.T) {
 		Probes: model.Probes{Sent: 5, Out: 40 * time.Millisecond, Stall: time.Second}}}}
 	if m := memberOf(u, row, "n1"); m.Out != "0s" || m.Stall != "1s" {
 		t.Errorf("the receipt says %+v", m)
+	}
+}
+
+// The history keeps twenty runs, so receipts that came one after another would miss some of a burst.
+func TestReceipt_RunsThatEndTogether(t *testing.T) {
+	m, l := startedUpgrade(t)
+	l.must(move(model.PhaseChecking, model.PhaseFinished), fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: "u"}))
+	before := l.settle(m)
+	const runs = 15
+	for i := range runs {
+		id := fmt.Sprint("patch-", i)
+		up := model.Upgrade{ID: id, Phase: model.PhaseStaged, Archive: model.Archive{Digest: id, Hosts: &model.HostRun{Patch: true}},
+			Members: []model.Progress{{ID: "1", Step: model.StepWaiting}}}
+		l.must(fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: up}),
+			fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseRolling}),
+			fsm.New(fsm.OpUpgradeSkip, fsm.UpgradeMember{ID: id, Member: "1"}),
+			fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: id, From: model.PhaseRolling, To: model.PhaseFinished}),
+			fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: id}))
+	}
+	if made := l.settle(m) - before; made != runs {
+		t.Errorf("%d receipts for %d runs", made, runs)
 	}
 }
