@@ -141,25 +141,11 @@ func beginRun(e entry, c UpgradeStart) error {
 		u.Phase, u.Since, u.Final = model.PhaseChecking, e.at, ""
 		u.Paused, u.Rollback, u.Back, u.Proof = nil, "", "", nil
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
-		if b.migratesServices && u.OfServices() {
-			u.Deferred = nil
-			if err := restartOutage(e, u); err != nil {
-				return err
-			}
-			if !slices.Equal(u.Options.On, c.Options.On) { // other hosts may have other data
-				u.Migrated = nil
-			}
-		}
-		if b.separatesServices && kind.Ships(u.Archive) && u.Runs == 0 && len(c.Members) > 0 && u.Outage == nil {
-			u.From = service.LowestVersion(c.Members) // the upgrade before it may have been rolled back since the staging
+		if err := prepareServices(e, b, u, c); err != nil {
+			return err
 		}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
-		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
-		u.Stood, u.Standing = 0, false
-		u.Pass, u.Approved = "", ""
-		u.MoreTurns, u.Waves = nil, 0
-		u.Lost = nil
-		u.Withheld = nil
+		clearProgress(u)
 		setScheduleIssues(u)
 		if err := clearImpact(e.tx, u); err != nil {
 			return err
@@ -187,6 +173,33 @@ func beginRun(e entry, c UpgradeStart) error {
 		}
 		return acceptClusters(e, u)
 	})
+}
+
+// prepareServices does the part of a start that only a run of services needs. u still has its earlier options and rows.
+func prepareServices(e entry, b behaviour, u *model.Upgrade, c UpgradeStart) error {
+	if b.migratesServices && u.OfServices() {
+		u.Deferred = nil
+		if err := restartOutage(e, u); err != nil {
+			return err
+		}
+		if !slices.Equal(u.Options.On, c.Options.On) { // other hosts may have other data
+			u.Migrated = nil
+		}
+	}
+	if b.separatesServices && kind.Ships(u.Archive) && u.Runs == 0 && len(c.Members) > 0 && u.Outage == nil {
+		u.From = service.LowestVersion(c.Members) // the upgrade before it may have been rolled back since the staging
+	}
+	return nil
+}
+
+// clearProgress forgets how far the last try of a run has come.
+func clearProgress(u *model.Upgrade) {
+	u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
+	u.Stood, u.Standing = 0, false
+	u.Pass, u.Approved = "", ""
+	u.MoreTurns, u.Waves = nil, 0
+	u.Lost = nil
+	u.Withheld = nil
 }
 
 // rollingBack reports whether a failed member is being reverted, or a full rollback was requested.
