@@ -150,6 +150,9 @@ func (p *pipeline) checkEnd(ctx context.Context, events lab.Events) error {
 	return all
 }
 
+// mostTries is enough for a command that waits for the upgrade of Theseus.
+const mostTries = 40
+
 // commands runs the CLI for one user.
 type commands struct {
 	run        *teamsRun
@@ -159,24 +162,31 @@ type commands struct {
 
 // expect repeats a command until it exits with a code, as long as the manual allows that.
 func (c *commands) expect(ctx context.Context, want int, args ...string) error {
-	for {
-		cmd := c.run.CLI(ctx, c.run.Hosts[c.via%size], "", append(args, "-o", "table")...)
-		cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return strings.HasPrefix(v, "THESEUS_KEY=") })
-		cmd.Env = append(cmd.Env, c.login)
-		began := time.Now()
-		out, err := cmd.CombinedOutput()
-		c.run.journal.note("%s, after %s: theseus %v (error: %v):\n%s", c.who, time.Since(began).Round(time.Millisecond), args, err, out)
-		code := cmd.ProcessState.ExitCode()
+	for tries := 1; ; tries++ {
+		code, out := c.once(ctx, args...)
 		if code == want {
 			return nil
 		}
-		if !c.mayRepeat(code, string(out)) {
-			return fmt.Errorf("%s: theseus %v: %w, want %d: %s", c.who, args, errors.Join(err, context.Cause(ctx)), want, out)
+		if !c.mayRepeat(code, out) || tries == mostTries {
+			return errors.Join(fmt.Errorf("%s: theseus %v exits with %d, want %d: %s", c.who, args, code, want, out), context.Cause(ctx))
 		}
 		c.run.repeats.Add(1)
 		c.via++
 		sleep(ctx, 3*time.Second)
+		if strings.Contains(out, "its host was restarted") { // a backfill that a power cut has ended waits for its team
+			c.once(ctx, "jobs", "run", "fill")
+		}
 	}
+}
+
+func (c *commands) once(ctx context.Context, args ...string) (code int, output string) {
+	cmd := c.run.CLI(ctx, c.run.Hosts[c.via%size], "", append(args, "-o", "table")...)
+	cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return strings.HasPrefix(v, "THESEUS_KEY=") })
+	cmd.Env = append(cmd.Env, c.login)
+	began := time.Now()
+	out, err := cmd.CombinedOutput()
+	c.run.journal.note("%s, after %s: theseus %v (error: %v):\n%s", c.who, time.Since(began).Round(time.Millisecond), args, err, out)
+	return cmd.ProcessState.ExitCode(), string(out)
 }
 
 // mayRepeat reports whether an exit code is explained by a reboot, the upgrade of Theseus, or a fault.

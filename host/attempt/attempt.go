@@ -76,12 +76,15 @@ func Advance(ctx context.Context, l records.Local, service, image string,
 		return host.AttemptState{}, err
 	}
 	alive, err := p.alive(ctx, last)
+	// The process that recorded the attempt may have died before it started the supervisor.
+	hasRunNothing := !alive && !disk.Exists(p.file(begunFile)) && !disk.Exists(p.file(resultFile))
+	starts := o.Start && !o.Stop
 	switch {
 	case err != nil:
 		return host.AttemptState{}, err
-	case last.ID == o.ID:
+	case last.ID == o.ID && !(starts && hasRunNothing):
 		return p.observe(last, o, alive)
-	case !o.Start || o.Stop:
+	case !starts:
 		return ended("this host has not started it, or has lost its record"), nil
 	case alive:
 		return ended("an earlier attempt at " + last.Migration + " still runs on this host: wait for its end"), nil

@@ -218,7 +218,7 @@ func TestReceipt_MemberNeverRestarted(t *testing.T) {
 // The history keeps twenty runs, so receipts that came one after another would miss some of a burst.
 func TestReceipt_RunsThatEndTogether(t *testing.T) {
 	m, l := startedUpgrade(t)
-	l.must(move(model.PhaseChecking, model.PhaseFinished), fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: "u"}))
+	l.must(move(model.PhaseChecking, model.PhaseFinished), fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: "u", Version: "1.1.0"}))
 	before := l.settle(m)
 	const runs = 15
 	for i := range runs {
