@@ -2732,15 +2732,17 @@ paths:
     get:
       operationId: getVerification
       summary: The same as POST.
-      parameters: [{$ref: "#/components/parameters/consistent"}]
+      parameters: [{$ref: "#/components/parameters/upgrade"}, {$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/verify"}
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: verifyMembers
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: >-
         Ask every member, including observers, for its version and health, and test a write and a read through each. Nothing is
         changed except the test record. 409 while an upgrade is in progress, since the upgrade runs these checks itself.
+        With the name of a package, other packages' services and upgrades do not count.
       responses:
         "200": {$ref: "#/components/responses/verify"}
         default: {$ref: "#/components/responses/error"}

@@ -242,8 +242,8 @@ func (a *API) routeUpgrade() {
 	r.Get(upgrade+"/plan", a.read(viewer, aimed(a.planUpgrade)).Asks("to", "known"))
 	r.Handle(http.MethodGet, upgrade+"/check", a.read(operator, aimed(a.checkUpgrade)).WithoutOptions().ThatIsCostly())
 	r.Post(upgrade+"/check", a.write(operator, aimed(a.checkUpgrade)).WithOptions())
-	r.Handle(http.MethodGet, upgrade+"/verify", a.read(operator, a.verifyUpgrade).ThatIsCostly())
-	r.Post(upgrade+"/verify", a.write(operator, a.verifyUpgrade))
+	r.Handle(http.MethodGet, upgrade+"/verify", a.read(operator, aimed(a.verifyUpgrade)).ThatIsCostly())
+	r.Post(upgrade+"/verify", a.write(operator, aimed(a.verifyUpgrade)))
 
 	r.Post(upgrade+"/run", a.write(operator, a.named(a.runUpgrade)).WithOptions())
 	r.Delete(upgrade+"/run", a.write(operator, a.named(a.cancelUpgrade)))

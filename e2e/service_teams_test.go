@@ -53,6 +53,15 @@ func TestService_TeamsDeployAtOnce(t *testing.T) {
 	upgrade.succeeds("has ended the soak of shop 1.0.1", "status", "shop", "-o", "json")
 	upgrade.fails("blog@1.0.2, git@1.0.2, kv@1.0.1, shop@1.0.2", "rollback")
 
+	// Only the upgrade of its own service bars a team's verification.
+	upgrade.fails("kv 1.0.1 is in progress", "verify")
+	upgrade.fails("kv 1.0.1 is in progress", "verify", "kv")
+	upgrade.fails("which no host runs", "verify", "shop@1.0.1")
+	upgrade.fails(`no host has a service "shob"`, "verify", "shob")
+	if out := must[string](t)(upgrade.run([]string{"verify", "shop@1.0.2", "-o", "table"})); !strings.Contains(out, "shop") || strings.Contains(out, "blog") {
+		t.Errorf("the verification of shop prints:\n%s", out)
+	}
+
 	// The dashboard shows each open upgrade, and acts on the chosen one.
 	page := dashboard(t, newBrowser(t), c.Members[0], browser.Desk, "admin", adminPassword(t, c))
 	check(t, page.Visit("Services"))
@@ -64,6 +73,9 @@ func TestService_TeamsDeployAtOnce(t *testing.T) {
 		out, err := upgrade.run([]string{"status", "blog@1.0.2", "-o", "json"})
 		return strings.Contains(out, `"roll-back": "done"`), err
 	}))
+	rolledBack := must[string](t)(upgrade.run([]string{"history", "blog", "-o", "json"}))
+	upgrade.succeeds("", "rollback", "blog@1.0.2")
+	upgrade.succeeds(rolledBack, "history", "blog", "-o", "json") // the repeated command has changed nothing
 	prints(t, c, "run list", "blog 1.0.2", "git 1.0.2", "kv 1.0.1", "shop 1.0.2")
 	for name, want := range map[string]string{"blog": "1.0.1", "git": "1.0.2", "kv": "1.0.1", "shop": "1.0.2"} {
 		for _, m := range c.Members {

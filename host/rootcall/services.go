@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/model/manifest"
 )
 
-func (c Client) Services(ctx context.Context) ([]host.Service, error) {
-	all, err := c.local.Services(ctx)
+func (c Client) Services(ctx context.Context, only ...string) ([]host.Service, error) {
+	all, err := c.local.Services(ctx, only...)
 	reach := sync.OnceValue(func() error {
 		conn, err := c.dial(ctx)
 		if err == nil {
@@ -104,6 +104,9 @@ func (c Client) Drift(ctx context.Context, service string) ([]string, error) {
 
 func (c Client) Inspect(ctx context.Context, name, image string) (host.Inspection, error) {
 	a, err := c.onService(ctx, name, Request{Operation: OpInspect, Image: image})
+	if v, _ := c.local.Service(name).View(); a.Error != "" && a.Level < wayBackLevel && v.HasLeft(image) {
+		return a.Inspection, host.Refused("the root helper is older than theseusd, and knows no return: %s", host.UpdateHelper)
+	}
 	return a.Inspection, err
 }
 

@@ -24,7 +24,7 @@ var ServiceUpgrade = spec.Kind{
 		AfterCompletion: "return to an earlier release with --to, or ship a later one",
 		Choices: spec.Choices{
 			Rollback: spec.Offer("theseus system upgrade rollback", "every host is reverted to its previous version"),
-			Complete: Self.Choices.Complete,
+			Complete: spec.Offer("theseus system upgrade complete", "complete it now, which ends the chance of a plain rollback"),
 			Stop:     Self.Choices.Stop,
 			Discard:  spec.Offer("theseus system upgrade unstage", "delete this upgrade"),
 		},

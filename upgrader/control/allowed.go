@@ -68,6 +68,8 @@ func revertible(p ledger.Picture, up *model.Upgrade) (changes bool, err error) {
 	switch {
 	case up.Phase == model.PhaseReverting || up.Rollback != "":
 		return false, nil
+	case up.Back == model.BackDone && !up.Outage.BarsRollback() && service.Replaceable(up, p.Members, p.ServiceData):
+		return false, nil
 	case up.NoReturn != nil:
 		return false, report.RefuseRollback(p, up)
 	case up.Runs == 0 && up.Outage == nil:

@@ -68,7 +68,11 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 	open := openUpgrade(p, name)
 	isLive := open != nil && !service.Replaceable(open, p.Members, p.ServiceData)
 	if isLive && cameFrom(open, q.Version, o) {
-		return open.ID, s.rollBackInstead(ctx, open, q)
+		err := s.rollBackInstead(ctx, open, q)
+		if err != nil && s.hasCompleted(open) { // its soak has ended meanwhile, so the return is a run of its own
+			err = fsm.ErrConflict
+		}
+		return open.ID, err
 	}
 	if isLive && !open.Archive.Return && service.HasVersion(open.Archive, q.Version) {
 		return "", model.Problemf(model.Conflict, "%s is not completed, so that is no earlier release: `%s` returns to %s",
@@ -93,7 +97,7 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 	if len(instances) > 0 && !slices.ContainsFunc(instances, isElsewhere) && !InProgress(open) {
 		return "", nil
 	}
-	if err := checkRunning(target.Name(ctx), to, instances); err != nil {
+	if err := checkRunning(target.Name(ctx), instances); err != nil {
 		return "", err
 	}
 	d, err := CheckDraft(ctx, s.Checker, p, to, o, q.By)
@@ -147,6 +151,12 @@ func (s *Service) rollBackInstead(ctx context.Context, up *model.Upgrade, q Retu
 			kind.Of(up).Name(up.Archive), kind.Command(up, "rollback"))
 	}
 	return s.Rollback(target.With(ctx, "sha256:"+up.Archive.Digest), q.By)
+}
+
+// hasCompleted reports whether an upgrade that was open is known to be over.
+func (s *Service) hasCompleted(up *model.Upgrade) bool {
+	p, err := s.Look()
+	return err == nil && openUpgrade(p, up.Archive.Service) == nil
 }
 
 // repeatReturn starts a failed return again.
@@ -230,8 +240,8 @@ func returning(p ledger.Picture, to model.Archive, o StartRequest) (all []model.
 }
 
 // checkRunning refuses a name with a version that no instance runs. A later release has then taken the place of the caller's.
-func checkRunning(name string, to model.Archive, instances []model.Instance) error {
-	_, version, hasVersion := strings.Cut(name, "@")
+func checkRunning(name string, instances []model.Instance) error {
+	pkg, version, hasVersion := strings.Cut(name, "@")
 	runs := func(in model.Instance) bool {
 		return strings.TrimPrefix(in.Version, "v") == strings.TrimPrefix(version, "v")
 	}
@@ -239,7 +249,7 @@ func checkRunning(name string, to model.Archive, instances []model.Instance) err
 		return nil
 	}
 	return model.Problemf(model.Conflict, "the request is for %s, which no host runs: nothing was changed; see `%s`",
-		name, kind.PackageCommand(to.Service, "status"))
+		name, kind.PackageCommand(pkg, "status"))
 }
 
 // ReturnFindings returns the findings about the data for a start of a return, and none for any other run. up may be nil.

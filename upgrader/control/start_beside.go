@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/report"
 )
 
 // Admit checks a new run against the others on record. The returned Picture lacks the runs that
@@ -68,12 +69,15 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	sameWork := k.Work(up.Archive) == kind.Of(old).Work(old.Archive)
 	reserved := func(row model.Progress) bool { return lease.Reserves(old, row.ID) }
 	active := p.Active(old, time.Now())
+	eitherSeparate := p.Separate(up.Archive) || p.Separate(old.Archive)
 	var bars bool
 	switch {
 	case p.Separate(up.Archive) && p.Separate(old.Archive): // see checkEarlier
 	case p.Separate(up.Archive) && kind.Of(old).MovesCluster:
-		bars = p.KeepsServicesOff(time.Now()) == old
-	case (p.Separate(up.Archive) || p.Separate(old.Archive)) && !up.Archive.SharesName(old.Archive):
+		if p.KeepsServicesOff(time.Now()) == old {
+			return barred{report.RefuseBesideOwn(old), old}
+		}
+	case eitherSeparate && !up.Archive.SharesName(old.Archive):
 	case kind.Of(old).HasPackage && p.Estate().BeforeFirstTurn(old) && p.Held(old, time.Now()):
 	case kind.Of(old).MovesCluster && old.Runs > 0:
 		bars = true

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/model/lease"
 	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -29,15 +30,9 @@ type VerifyServices interface {
 	Unmigrated(ctx context.Context, members map[string]model.Member, service string) []model.Finding
 }
 
-// verifyServices verifies every adopted service. current is the recorded upgrade, or nil.
-func (v *verification) verifyServices(ctx context.Context, current *model.Upgrade) error {
-	adopted := map[string]bool{}
-	for _, m := range v.Members {
-		for _, in := range m.Services {
-			adopted[in.Service] = true
-		}
-	}
-	if len(adopted) == 0 || v.by.Services == nil {
+// verifyServices verifies the services with these names. p has their runs.
+func (v *verification) verifyServices(ctx context.Context, p ledger.Picture, names []string) error {
+	if len(names) == 0 || v.by.Services == nil {
 		return nil
 	}
 	var past []model.Upgrade
@@ -49,7 +44,7 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 		return err
 	}
 	var leaders []lease.Placed
-	for _, name := range slices.Sorted(maps.Keys(adopted)) {
+	for _, name := range names {
 		instances, silent := v.by.Services.Inspect(ctx, v.Members, name)
 		for id, err := range silent {
 			v.addFinding(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name, Service: name,
@@ -64,7 +59,7 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 				v.addFinding(f)
 			}
 		}
-		v.verifyService(name, instances, current, past)
+		v.verifyService(name, instances, p.OfService(name), past)
 		leaders = append(leaders, v.leadersOf(name, instances)...)
 	}
 	v.verifyLeaders(leaders)

@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/model/service"
+	"github.com/theseusd/theseus/model/target"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -81,4 +82,11 @@ func RefuseRollback(p ledger.Picture, up *model.Upgrade) error {
 		text += ": " + strings.Join(helps, ", or ")
 	}
 	return model.Problemf(model.Conflict, "%s", text)
+}
+
+// RefuseBesideOwn returns the error for a deployment during own, which is an upgrade of Theseus. It offers no command that
+// ends own, because that is not the team's.
+func RefuseBesideOwn(own *model.Upgrade) error {
+	return model.Problemf(model.Conflict, "no service is deployed until the upgrade of Theseus to %s is completed or rolled back: "+
+		"repeat this command then; `%s` shows how far it is", own.Archive.Version, kind.PackageCommand(target.Own, "status"))
 }

@@ -78,6 +78,8 @@ func obstacle(p ledger.Picture, a model.Archive) (wait time.Duration, err error)
 		return deletionLimit, beingDeleted(up)
 	case s != nil && fsm.Rivals(p.Cluster.Level, s.Archive, a):
 		return 0, beingStaged(p)
+	case up != nil && p.Separate(a) && !p.Separate(up.Archive) && !report.CompletesNext(p, up):
+		return 0, report.RefuseBesideOwn(up)
 	case up != nil && service.Replaceable(up, p.Members, p.ServiceData): // see replaceFailed
 		up = nil
 	case up != nil && up.Phase != model.PhaseFinished:

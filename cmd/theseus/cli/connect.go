@@ -198,7 +198,11 @@ func (a *App) login(conf *client.Config) error {
 		return nil
 	}
 	for _, prefix := range []string{"THESEUS_", "RS_"} {
-		if conf.Token = strings.TrimSpace(string(textfile.Normalize([]byte(a.Env(prefix + "TOKEN"))))); conf.Token != "" {
+		conf.Token = strings.TrimSpace(string(textfile.Normalize([]byte(a.Env(prefix + "TOKEN")))))
+		if strings.ContainsFunc(conf.Token, unicode.IsSpace) {
+			return &usageError{"theseus", fmt.Errorf("%sTOKEN has several words or lines: set it to the token alone", prefix)}
+		}
+		if conf.Token != "" {
 			return nil
 		}
 		key := a.Env(prefix + "KEY")

@@ -55,7 +55,7 @@ as far back as the receipts do. For a service, it marks the versions that
 				return err
 			}
 			if notRun != nil && since == "" && strings.TrimSpace(string(raw)) == "[]" {
-				return notRun
+				return model.Problemf(model.NotFound, "the history holds no package or run %q: `theseus system upgrade history` lists the last runs", args[0])
 			}
 			return a.Show(c, raw, table.Of(historyTable))
 		})

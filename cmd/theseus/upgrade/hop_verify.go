@@ -28,9 +28,13 @@ func (j *multiHop) verify(version string) error {
 // in next, it tolerates hosts that differ in version and files.
 func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 	ctx, announced := j.c.Context(), false
+	api := j.api
+	if services := j.hops[0].Item.Services; len(services) > 0 { // other teams may deploy meanwhile
+		api = api.ForUpgrade(services[0].Name)
+	}
 	for until := time.Now().Add(settleLimit); ; {
 		var report model.VerifyReport
-		err := j.api.Verify(ctx, &report)
+		err := api.Verify(ctx, &report)
 		var problems []string
 		for _, f := range report.Findings {
 			awaited := f.Name == model.FindingMigrating // by the completion, or by the next hop

@@ -98,7 +98,7 @@ func unstageRefused(ctx context.Context, api *client.Client, name string, o clie
 	if _, err := run.Confirming(api.ForRun(u.ID), u, confirm.Unstage).Unstage(ctx); err != nil {
 		return errors.Join(refusal, fmt.Errorf("the package stays staged: %w", err))
 	}
-	return cli.Advise(refusal, "the package was unstaged again, so nothing has changed")
+	return cli.Advise(refusal, "the package was unstaged again, and no instance was touched")
 }
 
 // joinOwn returns a client bound to u, which an earlier command has started.

@@ -26,7 +26,7 @@ func Command(a *cli.App) *cobra.Command {
 	named := a.TakeUpgrade
 	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
 		stageCommand(a), named(startCommand(a)), named(statusCommand(a)), named(run.ProgressCommand(a)), named(whyCommand(a)),
-		named(packageCommand(a)), named(planCommand(a)), named(checkCommand(a)), verifyUpgradeCommand(a),
+		named(packageCommand(a)), named(planCommand(a)), named(checkCommand(a)), named(verifyUpgradeCommand(a)),
 		named(pauseCommand(a)), named(resumeCommand(a)), named(rollbackCommand(a)), named(completeCommand(a)),
 		named(cancelCommand(a)), named(unstageCommand(a)), run.HistoryCommand(a), run.ReceiptCommand(a))
 	c.Long = c.Short + `.

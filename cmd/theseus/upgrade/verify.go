@@ -22,7 +22,9 @@ compared with the cluster version and the release on record. Then one write is s
 through each member, and read through it and through another. Nothing else is
 written. Every adopted service must be healthy on each host, run the files of its last
 package without drift, and have at most one leader. No migration may be under way.
-The exit code is 6 if problems are found, 0 if not.`
+The exit code is 6 if problems are found, 0 if not.
+
+With NAME, only that package's services are verified, and others may be upgraded meanwhile.`
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return wait(c, func() error {
