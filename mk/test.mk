@@ -60,7 +60,7 @@ directories = sed 's,/[^/]*$$,,' | sort -u
 # The race detector is five times slower, so it tests only those packages of the daemon whose code or
 # tests are concurrent, or have sweeps to leave out. `make race` covers all packages.
 concurrent = ^\s*go |\.Go\(|[/"]sync[/"]|\bchan\b|AfterFunc|synctest|httptest\.New.*Server|^//go:build .*!race
-single     = /(e2e|cmd/theseus|examples|internal/kv|model|staging/pack|host/recipe)(/|$$)
+single     = /(e2e|cmd/theseus|examples|internal/kv|model|staging/pack|host/recipe|store/fsm)(/|$$)
 sources    = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
 tested     = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
 raced      = $(filter $(tested),$(shell grep -rlE $(sources) '$(concurrent)' . | $(directories) | grep -vE '$(single)'))

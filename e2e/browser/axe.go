@@ -13,8 +13,9 @@ import (
 //go:embed axe.min.js.gz
 var axe []byte
 
-// findings runs axe-core on the page, and returns a line for each serious finding.
-const findings = `axe.run().then(({violations}) => violations
+// findings runs axe-core on the page, and returns a line for each serious finding. Without resultTypes it would also
+// describe every element that passes, which takes most of its time on a large page.
+const findings = `axe.run({resultTypes: ["violations"]}).then(({violations}) => violations
 	.filter((found) => ["serious", "critical"].includes(found.impact))
 	.map((found) => found.id + ": " + found.help + ": " + found.nodes.map((node) => node.html).join(" ")))`
 
