@@ -19,7 +19,7 @@
 //   - Restarts, hops and waves: restart, hops, wave, service-restart, service-hops, service-wave.
 //   - Hosts: host-patch (harmless, with a restart, with a reboot, or broken), host-reboot,
 //     host-maintenance (also with --stop, and against a second one or a patch), host-estate,
-//     host-undo (a broken update, which no host may keep), host-outage.
+//     host-undo (a broken update, which no host may keep), host-outage, host-teams.
 //   - Other: data (a fault during a migration), mixed.
 //
 // # Invariants
@@ -65,6 +65,12 @@
 // overlap, no instance runs beside one or on another schema, and no write is lost. After a rollback with consent,
 // and for the unseen writer, a write may be in the named copy instead. In the end all hosts serve one
 // version, without a hold.
+//
+// The kind host-teams (teams*.go) runs only if it is named. Five pipelines make ten releases each at once, with bad builds,
+// returns, an outage and a backfill, while the hosts are patched and rebooted, and Theseus is upgraded. Run 1 has no fault,
+// and every other has twelve. No pipeline names another's upgrade. Each host starts exactly the versions that were asked for,
+// so no good release is reverted. No instance runs on data of another format, and no write is lost. Except in the outage,
+// one instance of a service is drained at a time, and without faults every write is taken.
 //
 // Consecutive runs share their hosts, so a failure that RUN=n does not repeat may need RUNS=n.
 package main

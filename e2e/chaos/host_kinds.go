@@ -55,7 +55,7 @@ func hostKinds() []kind {
 		{"host-estate", 3, drawEstate},
 		{"host-undo", 2, drawHostUndo},
 		{"host-outage", 3, drawOutage},
-		{"teams", 0, drawTeams},
+		{"host-teams", 0, drawTeams},
 	}
 }
 

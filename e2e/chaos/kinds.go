@@ -62,7 +62,7 @@ type scenario struct {
 	hosts   *hostScenario // if set, all other fields except the description (what) are ignored
 }
 
-// kind is a type of scenario. It is chosen with a probability proportional to its weight. One without a weight runs only on request.
+// kind is a type of scenario. It is chosen with a probability proportional to its weight. One without a weight runs only if it is named.
 type kind struct {
 	name   string
 	weight int
@@ -114,10 +114,10 @@ func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 // kinds returns the kinds selected by -only and -skip.
 func (o options) kinds() []kind {
 	return slices.DeleteFunc(kinds(), func(k kind) bool {
-		if o.only == "" {
-			return k.weight == 0 || k.is(o.skip)
+		if k.weight == 0 {
+			return k.name != o.only
 		}
-		return !k.is(o.only) || k.is(o.skip)
+		return o.only != "" && !k.is(o.only) || k.is(o.skip)
 	})
 }
 

@@ -22,7 +22,7 @@ const (
 	teamReleases = 10
 )
 
-// teamsScenario describes a run of the kind teams.
+// teamsScenario describes a run of the kind host-teams.
 type teamsScenario struct{ strikes []teamsStrike }
 
 // teamsStrike is a fault that begins when the teams have made so many releases.
@@ -50,7 +50,7 @@ func drawTeams(_ *artifacts, r *rand.Rand, n int, s *scenario) {
 	}
 }
 
-// teamsRun is the subject of the kind teams.
+// teamsRun is the subject of the kind host-teams.
 type teamsRun struct {
 	*hostRun
 	pipelines   []*pipeline
