@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/manifest"
 )
 
 // Client implements host.Host, host.System and host.Offline.
@@ -63,7 +64,20 @@ func (c Client) onService(ctx context.Context, service string, q Request) (Respo
 			q.Limit = max(q.Limit, 2*records.SwitchLimit(t))
 		}
 	}
+	if q.Operation == OpDrift || q.Operation == OpInspect || q.Command == manifest.Check {
+		return againIfLost(func() (Response, error) { return c.call(ctx, q, nil) })
+	}
 	return c.call(ctx, q, nil)
+}
+
+// againIfLost repeats a call once if the helper has ended during it, since its socket then starts the next. It is for the calls
+// before an upgrade's first turn, where an error is a finding and is not retried.
+func againIfLost(call func() (Response, error)) (Response, error) {
+	a, err := call()
+	if model.KindOf(err) == model.Unavailable && a.Error == "" {
+		return call()
+	}
+	return a, err
 }
 
 // direct reports whether this process patches and reboots the host itself, without the root helper.

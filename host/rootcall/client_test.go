@@ -64,3 +64,23 @@ func TestPackageManager_ClosedSettings(t *testing.T) {
 		})
 	})
 }
+
+func TestDrift_HelperDiesOnce(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		hosttest.FakeAdoption(h)
+		h.Files("/run/")
+		l := hosttest.Must(net.Listen("unix", host.HelperSocket))
+		defer l.Close()
+		h.Check(os.Chmod(host.HelperSocket, 0o666))
+		go func() {
+			if first, err := l.Accept(); err == nil {
+				first.Close()
+			}
+			answerStatus(l, "")
+		}()
+		h.AsNobody(func() {
+			_, err := Open(host.Config{}).Drift(h.Context(), hosttest.FakeApp.Name)
+			h.Check(err)
+		})
+	})
+}

@@ -67,7 +67,7 @@ func (c Client) Install(ctx context.Context, pkg io.ReaderAt, size int64, keyLis
 	q := Request{Operation: OpInstall, Proof: o.Proof, Lists: keyLists, Size: size, Limit: 2 * records.InstallWait}
 	q.Services = lists.Without(o.Services, func(name string) bool { return !c.needsHelper(name) })
 	if len(q.Services) > 0 {
-		a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
+		a, err := againIfLost(func() (Response, error) { return c.call(ctx, q, io.NewSectionReader(pkg, 0, size)) })
 		if field := legacy.UnreadField(a.Error); field != "" {
 			return host.Refused("the root helper is older than theseusd, and cannot read the manifest's %s: %s", field, host.UpdateHelper)
 		}
