@@ -19,8 +19,16 @@ import (
 const pathPresent = "/service/present"
 
 func (a *Agent) answerPresent(ctx context.Context, at host.Place) (string, error) {
+	all, err := a.Host.Services(ctx)
+	isAdopted := func(s host.Service) bool { return s.Place.Unit == at.Unit && slices.Equal(s.Place.Paths, at.Paths) }
+	if err == nil && slices.ContainsFunc(all, isAdopted) {
+		return justAdopted, nil
+	}
 	return a.Host.Present(ctx, at), nil
 }
+
+// justAdopted is the answer of a host whose member has yet to report the service.
+const justAdopted = "has adopted it just now"
 
 // unadopted finds the members whose hosts run a service without having adopted it. now holds the responses of
 // the hosts that have adopted it.
@@ -43,6 +51,10 @@ func (a *Agent) unadopted(ctx context.Context, name string, members map[string]m
 		err := a.Cluster.Call(ctx, m.ID, pathPresent, at, &how)
 		f := model.Finding{Name: service.FindingUnadopted, Severity: model.Soft, Member: m.Name, Remedy: "run `theseus service " + verb + "` there",
 			What: fmt.Sprintf("its host %s and has not %s %s, so that instance is neither upgraded nor watched", how, done, name)}
+		if how == justAdopted {
+			f.What = fmt.Sprintf("it has %s %s, but has not reported that yet", done, name)
+			f.Remedy = "repeat the command when `theseus service show " + name + "` lists that host"
+		}
 		if err != nil {
 			f.Severity, f.Remedy = model.Advice, ""
 			f.What = fmt.Sprintf("it has not %s %s, and cannot determine whether its host runs it (%v)", done, name, peer.Silence(err))
