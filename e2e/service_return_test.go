@@ -108,6 +108,36 @@ before-rollback: echo leave $THESEUS_VERSION >>%[1]s/left
 	runs("1.0.4")
 }
 
+func TestService_ReturnsWithoutHostThatIsDown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, func(p *lab.Plan) { p.TrustedKey, p.Prepare = "", lab.WithServices })
+	ctx, late := testContext(t), c.Members[2]
+	upgrade := upgradeCommands{t, ctx, c}
+	shop := lab.ShellService{Name: "shop", Fields: healthByFiles.Fields}
+	check(t, shop.Adopt(ctx, c))
+	versions := func() (all string) {
+		for _, m := range c.Members {
+			all += strings.TrimSpace(string(must[[]byte](t)(os.ReadFile(m.Root()+"/opt/shop/version")))) + " "
+		}
+		return all
+	}
+	upgrade.succeeds("", must[string](t)(shop.Build(ctx, c, "1.0.1")), "--probation", "0s", "--soak", "1h")
+	check(t, late.Stop(ctx))
+	back := []string{"rollback", "shop", "--to", "1.0.0", "--probation", "0s", "--exclude", late.Name, "--ignore", "quorum"}
+	check(t, lab.Until(ctx, "the advice", func() (bool, error) { // the members may have to elect a leader
+		_, err := upgrade.run(back)
+		return err != nil && strings.Contains(err.Error(), "--without "+late.Name), err
+	}))
+	upgrade.succeeds("", "complete", "shop", "--without", late.Name)
+	upgrade.succeeds("", back...)
+	if got := versions(); got != "1.0.0 1.0.0 1.0.1 " {
+		t.Fatalf("the hosts have %s", got)
+	}
+	upgrade.succeeds("", "complete", "shop", "--without", late.Name)
+	check(t, late.Start())
+	check(t, lab.Until(ctx, "the host to catch up", func() (bool, error) { return versions() == "1.0.0 1.0.0 1.0.0 ", nil }))
+}
+
 const pipelineJob = "applications.md#A pipeline job"
 
 func TestDocs_PipelineJob(t *testing.T) {
@@ -134,6 +164,14 @@ func TestDocs_PipelineJob(t *testing.T) {
 			t.Fatalf("job %s leaves %s, want %s; it ends with %v:\n%s", number, runs, job.runs, err, out)
 		}
 	}
+	// A refused start leaves nothing in the way.
+	added := m.Root() + "/opt/shop/added"
+	check(t, os.WriteFile(added, nil, 0o644))
+	if _, err := lab.Output(ctx, m.Dir, append(env, "BUILD_NUMBER=5"), "sh", "-ec", script); err == nil || !strings.Contains(err.Error(), "was added") {
+		t.Fatalf("the job with drift ends with %v", err)
+	}
+	check(t, os.Remove(added))
+	must[string](t)(lab.Output(ctx, m.Dir, append(env, "BUILD_NUMBER=6", "BAD=none", "THESEUS_SOAK=1h"), "sh", "-ec", script))
 	// The variables of an upgrade must not hinder a plain rollback.
 	must[string](t)(lab.Output(ctx, m.Dir, append(env, "THESEUS_SOAK=1h"), "sh", "-ec", "theseus system upgrade rollback shop"))
 }

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/theseusd/theseus/model"
@@ -77,6 +78,15 @@ func LowestVersion(rows []model.Progress) (version string) {
 		}
 	}
 	return version
+}
+
+// FirstVersion returns the version that a run with these rows starts from. A host that a return has already reached does not count,
+// since its version is the lowest.
+func FirstVersion(to model.Archive, rows []model.Progress) string {
+	moving := slices.DeleteFunc(slices.Clone(rows), func(row model.Progress) bool {
+		return to.Return && row.Image == to.Build(row.Service).Image
+	})
+	return cmp.Or(LowestVersion(moving), LowestVersion(rows))
 }
 
 // RollbackRule returns the rollback rule for the pass of a service. The rule depends on the versions that its hosts

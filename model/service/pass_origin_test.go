@@ -19,3 +19,14 @@ func TestOrigin_NamesVersionThatRollbackRestores(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstVersion_ReturnSkipsHostsThatAreBack(t *testing.T) {
+	to := model.Archive{Return: true, Services: []model.ServiceBuild{{Name: "shop", Version: "1.0.6", Image: "six"}}}
+	back, late := model.Progress{Service: "shop", From: "1.0.6", Image: "six"}, model.Progress{Service: "shop", From: "1.0.7", Image: "seven"}
+	if got := FirstVersion(to, []model.Progress{back, late}); got != "1.0.7" {
+		t.Errorf("with a host to go: %s", got)
+	}
+	if got := FirstVersion(to, []model.Progress{back}); got != "1.0.6" {
+		t.Errorf("without one: %s", got)
+	}
+}

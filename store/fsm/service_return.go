@@ -41,7 +41,8 @@ func beginReturn(e entry, u *model.Upgrade) error {
 		return err
 	}
 	fits := service.FirstMisfit(u, releases, members) == ""
-	if !fits && !slices.Contains(u.Options.Ignore, model.IgnoreData) || d.Attempting(u.Archive) || u.Outage != nil {
+	isAllowed := fits || slices.Contains(u.Options.Ignore, model.IgnoreData)
+	if !isAllowed || d.Attempting(u.Archive) || u.Outage != nil {
 		return ErrConflict
 	}
 	if !fits {

@@ -187,7 +187,7 @@ func prepareServices(e entry, b behaviour, u *model.Upgrade, c UpgradeStart) err
 		}
 	}
 	if b.separatesServices && kind.Ships(u.Archive) && u.Runs == 0 && len(c.Members) > 0 && u.Outage == nil {
-		u.From = service.LowestVersion(c.Members) // the upgrade before it may have been rolled back since the staging
+		u.From = service.FirstVersion(u.Archive, c.Members) // the upgrade before it may have been rolled back since the staging
 	}
 	return nil
 }

@@ -29,12 +29,6 @@ type ReturnRequest struct {
 	By       string
 }
 
-// A host that is left out would catch up later, when nobody has judged the data.
-const (
-	noLateReturn       = "no host catches up with a return"
-	noLateReturnRemedy = "select the others with --on, and repeat the command when that host is back"
-)
-
 // Return starts a return, or joins the run that leads to the same version. It returns the ID of that run, or "" if the hosts run
 // that version already.
 func (s *Service) Return(ctx context.Context, q ReturnRequest) (id string, err error) {
@@ -46,9 +40,6 @@ func (s *Service) Return(ctx context.Context, q ReturnRequest) (id string, err e
 	o, err := ParseStart(q.Options, time.Now())
 	if err != nil {
 		return "", err
-	}
-	if len(o.Exclude) > 0 {
-		return "", model.Problemf(model.Refused, "run option exclude: %s: %s", noLateReturn, noLateReturnRemedy)
 	}
 	if q.DataFits {
 		o.Options.Ignore = append(o.Options.Ignore, model.IgnoreData)
@@ -113,7 +104,7 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 // Return returns the command that starts the draft of a return.
 func (d Draft) Return() fsm.ServiceRestart {
 	up := d.Upgrade
-	up.From = service.LowestVersion(up.Members)
+	up.From = service.FirstVersion(up.Archive, up.Members)
 	note := FirstNote(d.Picture, up, up.Options, up.By) + AcceptedFindings(up.By, d.Findings)
 	return fsm.ServiceRestart{Upgrade: *up, Beside: d.Beside, Note: note}
 }
@@ -128,13 +119,13 @@ func openUpgrade(p ledger.Picture, name string) *model.Upgrade {
 	return nil
 }
 
-// cameFrom reports whether the rollback of an open upgrade does what a return asks for.
+// cameFrom reports whether the rollback of an open upgrade does what a return asks for. A rollback leaves no host out.
 func cameFrom(up *model.Upgrade, version string, o StartRequest) bool {
 	version = strings.TrimPrefix(version, "v")
 	differs := func(row model.Progress) bool {
 		return strings.TrimPrefix(row.From, "v") != version && model.VersionLabel(row.From, row.FromDeb) != version
 	}
-	return sameHosts(up, o) && !slices.ContainsFunc(up.Members, differs)
+	return sameHosts(up, o) && len(o.Exclude) == 0 && !slices.ContainsFunc(up.Members, differs)
 }
 
 func sameHosts(up *model.Upgrade, o StartRequest) bool {
@@ -263,9 +254,6 @@ func ReturnFindings(records ledger.Records, p ledger.Picture, run *model.Upgrade
 	up := *run
 	up.Members = RowsFor(p, run, o)
 	name := up.Archive.Service
-	if len(o.Exclude) > 0 {
-		return []model.Finding{preflight.Hard(preflight.Options, "run option exclude: "+noLateReturn, noLateReturnRemedy)}, nil
-	}
 	for _, a := range p.ServiceData.Attempts {
 		if a.Package == name || up.Archive.Build(a.Service) != nil {
 			return refuse("the migration "+a.Name+" is at work on "+a.Host, "wait for its end, or end it with `theseus jobs cancel "+a.Job+"`")

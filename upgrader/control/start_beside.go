@@ -133,8 +133,9 @@ func checkEarlier(p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
 			found = append(found, preflight.Hard(preflight.UnderWay, RefuseOpen(old).Error(), ""))
 		case len(left) > 0:
 			what := name + " soaks on " + p.Members[left[0].ID].Name + ", which this start leaves out"
-			found = append(found, preflight.Hard(preflight.UnderWay, what,
-				"include that host, wait for the end of the soak, or run `"+kind.Command(old, "complete")+"`"))
+			remedy := "include that host, or first run `" + kind.Command(old, "complete") + "`, with --without " +
+				p.Members[left[0].ID].Name + " if it is down"
+			found = append(found, preflight.Hard(preflight.UnderWay, what, remedy))
 		default:
 			found = append(found, model.Finding{Name: preflight.Pending, Severity: model.Advice,
 				What: "the start completes " + name + ", which then cannot be rolled back any more"})

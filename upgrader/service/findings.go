@@ -125,9 +125,6 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now age
 		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
 			"the outage needs it: start it; or if it is gone for good, run `theseus system ha remove "+m.Name+"`")
 		return found
-	case !answered && up.Archive.Return:
-		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
-			"start it; or select the other hosts with --on, and repeat the command when it is back")
 		return found
 	case !answered:
 		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),

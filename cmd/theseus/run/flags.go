@@ -29,7 +29,7 @@ func Flags(f *pflag.FlagSet) OptionReader { return upgradeFlags(f, false) }
 func StartFlags(f *pflag.FlagSet) OptionReader { return upgradeFlags(f, true) }
 
 // ReturnFlagNames names the few options of a return to an earlier release.
-func ReturnFlagNames() []string { return []string{"on", "probation", "soak"} }
+func ReturnFlagNames() []string { return []string{"on", "exclude", "probation", "soak"} }
 
 // ReturnFlags defines them.
 func ReturnFlags(f *pflag.FlagSet) OptionReader {
