@@ -180,11 +180,13 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 			in.noticed = time.Now()
 		}
 		for _, up := range runs {
-			// A turn on this host also watches the other services, but the soak of one does not.
-			watches := up.Archive.Build(s.Name) != nil || mon.HasTurn(up)
-			if kind.Of(up).HasPasses && up.Runs > 0 && !up.Completed && up.Options.Selects(mon.Self.ID) && watches {
+			isOpen := kind.Of(up).HasPasses && up.Runs > 0 && !up.Completed
+			if !isOpen || up.Archive.Build(s.Name) == nil || !up.Options.Selects(mon.Self.ID) {
+				continue
+			}
+			in.onTrial = cmp.Or(in.onTrial, mon.onTrial(up, s.Name))
+			if !isQueued(up, runs) {
 				every = mon.Poll
-				in.onTrial = cmp.Or(in.onTrial, mon.onTrial(up, s.Name))
 			}
 		}
 		changed = changed || in.state.Healthy && in.expired()

@@ -6,6 +6,7 @@ import (
 	"net"
 	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/host/recipe"
@@ -41,6 +42,7 @@ func carryCluster(in *model.Instance, old model.Instance) {
 // withClusters completes the clusters of probed instances from the recorded ones. A changed answer leaves the earlier one as
 // the former cluster.
 func (mon *Monitor) withClusters(probed, recorded []model.Instance) {
+	level := sync.OnceValue(mon.level)
 	for i := range probed {
 		in := &probed[i]
 		old := cmp.Or(model.Member{Services: recorded}.Instance(in.Service), &model.Instance{})
@@ -50,19 +52,17 @@ func (mon *Monitor) withClusters(probed, recorded []model.Instance) {
 		if in.FormerCluster == in.Cluster || in.Cluster == "" || mon.renamed(*in) {
 			in.FormerCluster = ""
 		}
-		*in = fsm.InstanceAt(mon.levelFor(*in), *in)
+		if !reflect.DeepEqual(*in, fsm.InstanceAt(fsm.OldestLevel, *in)) { // only then are the records read
+			*in = fsm.InstanceAt(level(), *in)
+		}
 	}
 }
 
-// levelFor returns a protocol level that the cluster has reached. It reads the records only if in has fields of a later level.
-func (mon *Monitor) levelFor(in model.Instance) int {
-	const level = fsm.OldestLevel
-	if reflect.DeepEqual(in, fsm.InstanceAt(level, in)) {
-		return level
-	}
+// level returns a protocol level that the cluster has reached.
+func (mon *Monitor) level() int {
 	p, err := mon.Look()
 	if err != nil {
-		return level // the newer fields wait for the next report
+		return fsm.OldestLevel // the newer fields wait for the next report
 	}
 	return p.Cluster.Level
 }

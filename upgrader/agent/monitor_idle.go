@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -55,9 +56,9 @@ func (mon *Monitor) skipsPoll() bool {
 	mon.stamp = mon.Stamp()
 	mon.mu.Lock()
 	defer mon.mu.Unlock()
-	skips := len(mon.instances) > 0 && time.Since(mon.polled) < idlePolls/2*mon.Poll
-	for _, in := range mon.instances {
-		if mon.stamp != before {
+	skips := len(mon.instances) > 0 && time.Since(mon.polled) < idlePolls/2*mon.Poll && mon.stamp == before
+	for name, in := range mon.instances {
+		if mon.stamp != before && stampOf(name, mon.stamp) != stampOf(name, before) {
 			in.noticed = time.Now()
 		}
 		if mon.idle(in) && in.untidy == "" && time.Since(in.probed) < idlePolls*mon.Poll {
@@ -67,6 +68,23 @@ func (mon *Monitor) skipsPoll() bool {
 		}
 	}
 	return skips
+}
+
+// stampOf returns the lines of a stamp that are about one service.
+func stampOf(service, stamp string) (own string) {
+	for line := range strings.Lines(stamp) {
+		if strings.HasPrefix(line, service+" ") || strings.HasPrefix(line, service+".") {
+			own += line
+		}
+	}
+	return own
+}
+
+// isQueued reports whether a run waits between two turns while another run has one. Each turn probes the instances itself, and
+// with many runs the probes of those in line would leave no time for the turns.
+func isQueued(up *model.Upgrade, runs []*model.Upgrade) bool {
+	hasTurn := func(other *model.Upgrade) bool { return other.Turn != nil }
+	return up.Phase == model.PhaseRolling && up.Turn == nil && !up.Outage.Active() && slices.ContainsFunc(runs, hasTurn)
 }
 
 // notice keeps an instance from being idle for a while.

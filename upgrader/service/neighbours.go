@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/upgrader/agent"
 	"github.com/theseusd/theseus/upgrader/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // A new version may pass its own probes and still break another adopted service on the same host (a
@@ -45,7 +46,7 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 // ignored, because the restart of the upgraded service may have caused it.
 func (t *turn) checkNeighbours(ctx context.Context) (starting bool, err error) {
 	for _, r := range t.probeNeighbours(ctx, t.Journal.Neighbours) {
-		if !r.Healthy && !r.Serves && !t.hasOwnUpgrade(r.Service) { // one may have begun during the probe
+		if !r.Healthy && !r.Serves && !t.hasOwnUpgrade(t.latest(), r.Service) { // one may have begun during the probe
 			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", r.Service,
 				t.Build.Name, r.Reason))
 		}
@@ -61,8 +62,9 @@ func (t *turn) probeNeighbours(ctx context.Context, names []string) []agent.Read
 	readings := make([]agent.Reading, len(names))
 	var probes errgroup.Group
 	probes.SetLimit(neighboursAtOnce)
+	p := t.latest()
 	for i, name := range names {
-		if t.hasOwnUpgrade(name) {
+		if t.hasOwnUpgrade(p, name) {
 			continue
 		}
 		probes.Go(func() error {
@@ -75,11 +77,15 @@ func (t *turn) probeNeighbours(ctx context.Context, names []string) []agent.Read
 }
 
 // hasOwnUpgrade reports whether another upgrade of a service has begun, and is not completed.
-func (t *turn) hasOwnUpgrade(service string) bool {
-	p, err := t.Look()
-	if err != nil {
-		p = t.Picture
-	}
+func (t *turn) hasOwnUpgrade(p ledger.Picture, service string) bool {
 	up := p.OfService(service)
 	return up != nil && up.ID != t.Upgrade.ID && p.Separate(up.Archive) && up.Runs > 0 && !up.Completed
+}
+
+// latest returns the present records, or else those of the turn's beginning.
+func (t *turn) latest() ledger.Picture {
+	if p, err := t.Look(); err == nil {
+		return p
+	}
+	return t.Picture
 }
