@@ -114,13 +114,9 @@ func releases(ctx context.Context, b *bench) error {
 // installApps installs the small services with the numbers from first up to end.
 func (h *appHosts) installApps(ctx context.Context, first, end int, start time.Duration) (apps []*app, err error) {
 	for i := first; i < end; i++ {
-		a := &app{name: fmt.Sprint("app", i), port: 8000 + i, start: start}
-		if err := h.install(ctx, a); err != nil {
-			return nil, err
-		}
-		apps = append(apps, a)
+		apps = append(apps, &app{name: fmt.Sprint("app", i), port: 8000 + i, start: start})
 	}
-	return apps, nil
+	return apps, h.install(ctx, apps...)
 }
 
 // teams ships five services at once and one after another, with Theseus and with playbooks.

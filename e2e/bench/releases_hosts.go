@@ -152,8 +152,8 @@ func (h *appHosts) build(ctx context.Context, a *app) error {
 	return err
 }
 
-// install starts release 1.0.0 on every host.
-func (h *appHosts) install(ctx context.Context, a *app) error {
+// start runs release 1.0.0 on every host.
+func (h *appHosts) start(ctx context.Context, a *app) error {
 	if _, err := h.Hosts[0].Run(ctx, "install -D /usr/sbin/haproxy /share/"+a.name+"/dist/haproxy"); err != nil {
 		return err
 	}
@@ -168,15 +168,24 @@ func (h *appHosts) install(ctx context.Context, a *app) error {
 	if h.password == "" {
 		return h.Each(ctx, "A="+a.name+"; mkdir /srv/$A; cp -r /share/$A/dist /srv/$A/1.0.0; ln -s /srv/$A/1.0.0 /opt/$A; "+start)
 	}
-	err := h.Each(ctx, "A="+a.name+"; cp -r /share/$A/dist /opt/$A; "+start+"; theseus service adopt /share/$A/release.zip --yes")
-	if err != nil {
-		return err
+	return h.Each(ctx, "A="+a.name+"; cp -r /share/$A/dist /opt/$A; "+start+"; theseus service adopt /share/$A/release.zip --yes")
+}
+
+// install starts the apps. On Theseus's side it then waits until the members have reported the last one.
+func (h *appHosts) install(ctx context.Context, apps ...*app) error {
+	for _, a := range apps {
+		if err := h.start(ctx, a); err != nil {
+			return err
+		}
+	}
+	if h.password == "" {
+		return nil
 	}
 	api, err := h.API(h.password)
 	if err != nil {
 		return err
 	}
-	return api.AwaitHealthy(ctx, a.name)
+	return api.AwaitHealthy(ctx, apps[len(apps)-1].name)
 }
 
 // ship takes every host to the newest release, which build has made.

@@ -68,7 +68,7 @@ func (t *turn) probeNeighbours(ctx context.Context, names []string) []agent.Read
 			continue
 		}
 		probes.Go(func() error {
-			readings[i], _ = t.Monitor.Probe(ctx, name) // after an error the reading is empty
+			readings[i], _ = t.Monitor.Observe(ctx, name) // it stays idle; after an error the reading is empty
 			return nil
 		})
 	}
