@@ -47,3 +47,6 @@ type BlobInfo struct {
 	Path string
 	Size int64
 }
+
+// UploadSlots is the Model of an Error that refuses an upload because the member has too many.
+const UploadSlots = "upload-slots"

@@ -88,7 +88,7 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 	if len(instances) > 0 && !slices.ContainsFunc(instances, isElsewhere) && !InProgress(open) {
 		return "", nil
 	}
-	if err := checkRunning(target.Name(ctx), instances); err != nil {
+	if err := checkRunning(s.Records, p, target.Name(ctx), instances); err != nil {
 		return "", err
 	}
 	d, err := CheckDraft(ctx, s.Checker, p, to, o, q.By)
@@ -231,12 +231,30 @@ func returning(p ledger.Picture, to model.Archive, o StartRequest) (all []model.
 }
 
 // checkRunning refuses a name with a version that no instance runs. A later release has then taken the place of the caller's.
-func checkRunning(name string, instances []model.Instance) error {
+func checkRunning(records ledger.Records, p ledger.Picture, name string, instances []model.Instance) error {
 	pkg, version, hasVersion := strings.Cut(name, "@")
-	runs := func(in model.Instance) bool {
-		return strings.TrimPrefix(in.Version, "v") == strings.TrimPrefix(version, "v")
+	if !hasVersion {
+		return nil
 	}
-	if !hasVersion || slices.ContainsFunc(instances, runs) {
+	releases, err := fsm.Find(records, (*fsm.View).ServiceReleases, pkg)
+	if err != nil {
+		return err
+	}
+	var known []model.Archive // the services of a package may have other versions than it has
+	for _, r := range releases {
+		known = append(known, r.Archive)
+	}
+	for _, up := range p.Runs {
+		known = append(known, up.Archive)
+	}
+	runs := func(in model.Instance) bool {
+		isFromIt := func(a model.Archive) bool {
+			b := a.Build(in.Service)
+			return b != nil && b.Image == in.Image && service.HasVersion(a, version)
+		}
+		return strings.TrimPrefix(in.Version, "v") == strings.TrimPrefix(version, "v") || slices.ContainsFunc(known, isFromIt)
+	}
+	if slices.ContainsFunc(instances, runs) {
 		return nil
 	}
 	return model.Problemf(model.Conflict, "the request is for %s, which no host runs: nothing was changed; see `%s`",

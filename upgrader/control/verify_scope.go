@@ -39,7 +39,7 @@ func (v *Verifier) meantServices(p ledger.Picture, name string) ([]string, error
 		if len(all) == 0 {
 			return nil, model.Problemf(model.NotFound, "no host has a service %q: give a name from `theseus service list`", pkg)
 		}
-		if err := checkRunning(name, all); err != nil {
+		if err := checkRunning(v.Records, p, name, all); err != nil {
 			return nil, err
 		}
 	}

@@ -125,11 +125,12 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now age
 		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
 			"the outage needs it: start it; or if it is gone for good, run `theseus system ha remove "+m.Name+"`")
 		return found
-		return found
 	case !answered:
-		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
-			fmt.Sprintf("start it; or leave it out with --exclude %s, then it is upgraded when it is back; "+
-				"or start with --await 30m to wait for it", m.Name))
+		remedy := "start it; or leave it out with --exclude " + m.Name + ", then it is upgraded when it is back"
+		if !up.Archive.Return {
+			remedy += "; or start with --await 30m to wait for it"
+		}
+		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])), remedy)
 		return found
 	}
 	for _, issue := range answer.Drift {

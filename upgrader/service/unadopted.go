@@ -19,12 +19,23 @@ import (
 const pathPresent = "/service/present"
 
 func (a *Agent) answerPresent(ctx context.Context, at host.Place) (string, error) {
-	all, err := a.Host.Services(ctx)
-	isAdopted := func(s host.Service) bool { return s.Place.Unit == at.Unit && slices.Equal(s.Place.Paths, at.Paths) }
-	if err == nil && slices.ContainsFunc(all, isAdopted) {
+	how := a.Host.Present(ctx, at)
+	if how != "" && a.hasUnreported(ctx, at) {
 		return justAdopted, nil
 	}
-	return a.Host.Present(ctx, at), nil
+	return how, nil
+}
+
+// hasUnreported reports whether this host is known to have a service at a place that its member's record lacks.
+func (a *Agent) hasUnreported(ctx context.Context, at host.Place) bool {
+	p, err := a.Look()
+	if err != nil {
+		return false
+	}
+	all, _ := a.Host.Services(ctx) // after an error the finding keeps its usual words
+	return slices.ContainsFunc(all, func(s host.Service) bool {
+		return s.Place.Unit == at.Unit && slices.Equal(s.Place.Paths, at.Paths) && p.Members[a.Self.ID].Instance(s.Name) == nil
+	})
 }
 
 // justAdopted is the answer of a host whose member has yet to report the service.

@@ -53,12 +53,17 @@ func (r *Receiver) begin(by string) error {
 	}
 	switch {
 	case r.active[by] >= maxActivePerUser:
-		return model.Problemf(model.Conflict, "%s is receiving %d uploads of %s, the limit for one user: wait until one has ended", r.Self.Name, r.active[by], by)
+		return r.noSlot("is receiving %d uploads of %s, the limit for one user: wait until one has ended", r.active[by], by)
 	case all >= maxActive:
-		return model.Problemf(model.Conflict, "%s is receiving %d uploads, the limit: wait until one has ended, or use another member", r.Self.Name, all)
+		return r.noSlot("is receiving %d uploads, the limit: wait until one has ended, or use another member", all)
 	}
 	r.active[by]++
 	return nil
+}
+
+// noSlot returns the refusal of an upload that may succeed once others have ended. Its text begins with this member's name.
+func (r *Receiver) noSlot(format string, args ...any) error {
+	return model.Problemf(model.Conflict, "%s %s", r.Self.Name, fmt.Sprintf(format, args...)).About(model.UploadSlots, r.Self.Name)
 }
 
 func (r *Receiver) end(by string) {
@@ -94,7 +99,7 @@ func (r *Receiver) makeRoomFor(name string) error {
 		}
 	}
 	if others+len(own) >= maxPartials {
-		return model.Problemf(model.Conflict, "%s keeps %d interrupted uploads of other users, the limit: use another member, or wait: each is deleted a day after its last byte", r.Self.Name, others)
+		return r.noSlot("keeps %d interrupted uploads of other users, the limit: use another member, or wait: each is deleted a day after its last byte", others)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -95,10 +96,24 @@ func stagedOn(exclude []string) string {
 	return fmt.Sprintf("staged on every member except %s: a member that was left out receives the package when it is up", strings.Join(exclude, ", "))
 }
 
-// upload sends the bytes that the cluster lacks, and resumes after a broken connection.
+// slotLimit is how long an upload waits for a member that is receiving too many others.
+const slotLimit = 15 * time.Minute
+
+func lacksSlot(err error) bool {
+	refusal, is := errors.AsType[*model.Error](err)
+	return is && refusal.Model == model.UploadSlots
+}
+
+// upload sends the bytes that the cluster lacks. It waits for a slot, and resumes after a broken connection.
 func upload(a *cli.App, c *cobra.Command, api *client.Client, in *File, exclude []string, p *cli.Progress) (model.BlobInfo, bool, error) {
-	blob, created, sent, err := api.Upload(c.Context(), client.Upload{
-		Archive: in.File, Size: in.Size, Digest: in.Digest, Exclude: exclude, Patience: uploadRetryLimit, At: p.At, Lost: p.Cut})
+	whole := client.Upload{Archive: in.File, Size: in.Size, Digest: in.Digest, Exclude: exclude, Patience: uploadRetryLimit, At: p.At, Lost: p.Cut}
+	blob, created, sent, err := api.Upload(c.Context(), whole)
+	if lacksSlot(err) {
+		p.Waiting(err.Error())
+	}
+	for until := time.Now().Add(slotLimit); lacksSlot(err) && time.Now().Before(until) && sleep.For(c.Context(), pollEvery); {
+		blob, created, sent, err = api.Upload(c.Context(), whole)
+	}
 	p.End()
 	if err == nil && sent.Resumed > 0 && (created || sent.Bytes > 0) {
 		err = a.Tell(nil, "upload resumed at %s of %s; %s sent twice", table.Size(sent.Resumed), table.Size(in.Size), table.Size(sent.Twice(in.Size)))

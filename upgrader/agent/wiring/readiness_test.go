@@ -51,6 +51,7 @@ func TestFindings(t *testing.T) {
 		"point of no return": {func(w *world, _ *member) { w.build.Rollback = model.RollbackNever; w.without("backup") }, "advice rollback", "take a backup"},
 		"other host":         {func(_ *world, m *member) { release(m) }, "", ""},
 		"unadopted":          {func(_ *world, m *member) { release(m); m.present = "runs db.service" }, "soft unadopted n2", "its host runs db.service"},
+		"adopted just now":   {func(_ *world, m *member) { release(m); m.released, m.present = false, "runs db.service" }, "soft unadopted n2", "has not reported that yet"},
 		"unadopted, silent":  {func(_ *world, m *member) { release(m); m.silent = true }, "advice unadopted n2", "cannot determine"},
 		"adopted nowhere":    {func(w *world, m *member) { release(m); release(w.host("n1")); release(w.host("n3")) }, "hard version", "no host has adopted db"},
 	} {
