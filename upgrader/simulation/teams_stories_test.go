@@ -59,7 +59,7 @@ func TestTeams_RestingUpgradesHoldNobodyUp(t *testing.T) {
 		e.wantUnpatched("")
 		own := e.upgradeTheseus("soak 1h")
 		e.reach(own, model.PhaseFinished)
-		e.wantRefusal(e.send(e.team("cart"), "cart", "start", ""), "the upgrade to 1.1.0")
+		e.wantRefusal(e.send(e.team("cart"), "cart", "start", ""), "until the upgrade of Theseus to 1.1.0")
 		e.send(e.team("blog"), "blog@1.0.1", "rollback", "")
 		e.reach(soaks, model.PhaseFailed)
 		e.wantVersion("blog", 0)
