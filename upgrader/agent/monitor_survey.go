@@ -237,7 +237,7 @@ func (mon *Monitor) CallHost(ctx context.Context, id string, timeout time.Durati
 	defer abandon(nil)
 	go func() {
 		for sleep.For(ctx, time.Second) {
-			if _, err := mon.AskList(ctx, id); err != nil {
+			if mon.ping(ctx, id) != nil {
 				abandon(errStoppedAnswering)
 			}
 		}
@@ -247,6 +247,12 @@ func (mon *Monitor) CallHost(ctx context.Context, id string, timeout time.Durati
 		return errStoppedAnswering
 	}
 	return err
+}
+
+func (mon *Monitor) ping(ctx context.Context, id string) error {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	return mon.Cluster.Ping(ctx, id)
 }
 
 var errStoppedAnswering = errors.New("it has stopped answering")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/host"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/agent/rig"
@@ -148,6 +149,25 @@ type frozenCluster struct{ node.Cluster }
 func (frozenCluster) Call(ctx context.Context, _, _ string, _, _ any) error {
 	<-ctx.Done()
 	return ctx.Err()
+}
+
+func (c frozenCluster) Ping(ctx context.Context, id string) error {
+	return c.Call(ctx, id, "", nil, nil)
+}
+
+// busyCluster has members that answer a ping at once, and take a minute for anything that probes.
+type busyCluster struct{ node.Cluster }
+
+func (busyCluster) Call(ctx context.Context, _, _ string, _, _ any) error {
+	return sleep.OrErr(ctx, time.Minute)
+}
+
+func TestCallHost_MemberIsBusy(t *testing.T) {
+	checkMonitor(t, rig.AsIs, func(r *rig.Rig) string {
+		mon := monitorOf(r)
+		mon.Cluster = busyCluster{mon.Cluster}
+		return fmt.Sprint(mon.CallHost(r.Ctx, "n2", time.Hour, pathProbe, nil, nil))
+	}, rig.Cases{"with slow probes": {rig.AsIs, "<nil>"}})
 }
 
 func TestCallHost_MemberFreezes(t *testing.T) {

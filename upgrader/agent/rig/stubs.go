@@ -199,6 +199,11 @@ func (c stubCluster) Call(_ context.Context, id, path string, _, out any) error 
 	return c.r.Errs[id]
 }
 
+func (c stubCluster) Ping(_ context.Context, id string) error {
+	defer c.r.Lock()()
+	return c.r.Errs[id]
+}
+
 func (stubCluster) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
 func (stubCluster) ReadIndex(context.Context) error                                    { return nil }
 func (c stubCluster) Leading() bool                                                    { return c.r.Leading }

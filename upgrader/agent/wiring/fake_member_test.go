@@ -157,18 +157,26 @@ func (p *process) ReadIndex(context.Context) error {
 	return p.connected()
 }
 
-// Call fails at once if the member is dead, and hangs if the member is unreachable.
-func (p *process) Call(ctx context.Context, name, path string, in, out any) error {
+// reach fails at once if the member is dead, and hangs if the member is unreachable.
+func (p *process) reach(ctx context.Context, name string) (*process, error) {
 	unlock := p.lock()
 	to := p.host(name).current
 	silent := to != p && (p.silent || to.silent)
 	unlock()
 	if silent {
 		<-ctx.Done()
-		return ctx.Err()
+		return nil, ctx.Err()
 	}
 	if to.life.Err() != nil {
-		return errors.New("connection refused")
+		return nil, errors.New("connection refused")
+	}
+	return to, nil
+}
+
+func (p *process) Call(ctx context.Context, name, path string, in, out any) error {
+	to, err := p.reach(ctx, name)
+	if err != nil {
+		return err
 	}
 	raw, err := to.Answer(ctx, path, in)
 	if err != nil {
@@ -196,4 +204,7 @@ func (p *process) HandOver(context.Context, string) error {
 	return nil
 }
 
-func (p *process) Ping(context.Context, string) error { return nil }
+func (p *process) Ping(ctx context.Context, name string) error {
+	_, err := p.reach(ctx, name)
+	return err
+}
