@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -82,6 +83,7 @@ type appHosts struct {
 	bench    *bench
 	dir      string
 	password string
+	flags    []string // further ones for each upgrade
 }
 
 // withBothSides runs do on two new sets of hosts.
@@ -205,7 +207,7 @@ func (h *appHosts) goBack(ctx context.Context, a *app) error {
 }
 
 func (h *appHosts) upgrade(ctx context.Context, args ...string) error {
-	args = append([]string{"system", "upgrade"}, append(args, "--probation", "0s", "--soak", "0s")...)
+	args = slices.Concat([]string{"system", "upgrade"}, args, []string{"--probation", "0s", "--soak", "0s"}, h.flags)
 	began := time.Now()
 	if err := runCommand(h.CLI(ctx, h.Hosts[0], h.password, args...)); err != nil || !*transcripts {
 		return err
