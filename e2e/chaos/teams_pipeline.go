@@ -36,6 +36,7 @@ type pipeline struct {
 
 	released atomic.Int32
 	wanted   []string // the versions that it has asked for, in order
+	format   string   // of its data
 	writes   lab.TeamWrites
 }
 
@@ -91,6 +92,12 @@ func (p *pipeline) ship(ctx context.Context, r lab.TeamRelease) error {
 	}
 	if r.Fault != "" {
 		return p.expect(ctx, exitReverted, "system", "upgrade", file, "--probation=1s", "--health-wait=15s", "--on-failure=rollback")
+	}
+	if r.Format != p.format { // the first try must leave the service alone
+		if err := p.expect(ctx, exitConflict, "system", "upgrade", file, "--no-outage"); err != nil {
+			return err
+		}
+		p.format = r.Format
 	}
 	p.wanted = append(p.wanted, r.Version)
 	return p.expect(ctx, exitOK, "system", "upgrade", file, "--probation=1s")

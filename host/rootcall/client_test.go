@@ -37,13 +37,17 @@ func TestFrozen_OldListHasUnknownFixes(t *testing.T) {
 
 // answerStatus plays a root helper whose host has a platform.
 func answerStatus(l net.Listener, platform string) {
+	answerAll(l, Response{Level: HelperLevel, Status: model.HostStatus{Platform: platform}})
+}
+
+func answerAll(l net.Listener, a Response) {
 	for {
 		conn, err := l.Accept()
 		if err != nil {
 			return
 		}
 		json.NewDecoder(conn).Decode(new(Request))
-		json.NewEncoder(conn).Encode(Response{Level: HelperLevel, Status: model.HostStatus{Platform: platform}})
+		json.NewEncoder(conn).Encode(a)
 		conn.Close()
 	}
 }
@@ -81,6 +85,22 @@ func TestDrift_HelperDiesOnce(t *testing.T) {
 		h.AsNobody(func() {
 			_, err := Open(host.Config{}).Drift(h.Context(), hosttest.FakeApp.Name)
 			h.Check(err)
+		})
+	})
+}
+
+func TestInspect_OldHelperKnowsNoReturn(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		hosttest.FakeAdoption(h)
+		hosttest.PutJSON(h, hosttest.FakeApp.File(records.StateFile), records.State{Superseded: []string{hosttest.NewImage}})
+		h.Files("/run/")
+		l := hosttest.Must(net.Listen("unix", host.HelperSocket))
+		defer l.Close()
+		h.Check(os.Chmod(host.HelperSocket, 0o666))
+		go answerAll(l, Response{Level: oldestLevel, Kind: model.Refused, Error: "1.0.0 is lower than 1.0.1"})
+		h.AsNobody(func() {
+			_, err := Open(host.Config{}).Inspect(h.Context(), hosttest.FakeApp.Name, hosttest.NewImage)
+			h.Fails(err, "knows no return")
 		})
 	})
 }

@@ -101,6 +101,9 @@ func returnService(a *cli.App, c *cobra.Command, name, version string, o client.
 			return a.Tell(nil, "the hosts run %s already: nothing was changed", version)
 		case u.RollBack != "": // the open upgrade has come from that version
 			return followRollback(a, c, api.ForUpgrade(u.Archive), u.Transcript)
+		case u.Status == "finished":
+			a.Tell(nil, "the return to %s has finished already", version)
+			return run.FollowRequested(a, c, api.ForUpgrade(u.Archive).ForRun(u.ID), u)
 		}
 		return run.FollowStarted(a, c, api, u)
 	})
