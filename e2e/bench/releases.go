@@ -111,10 +111,12 @@ func releases(ctx context.Context, b *bench) error {
 	})
 }
 
-// installApps installs the small services with the numbers from first up to end.
-func (h *appHosts) installApps(ctx context.Context, first, end int, start time.Duration) (apps []*app, err error) {
+// installApps installs copies of an app, with the numbers from first up to end.
+func (h *appHosts) installApps(ctx context.Context, first, end int, like app) (apps []*app, err error) {
 	for i := first; i < end; i++ {
-		apps = append(apps, &app{name: fmt.Sprint("app", i), port: 8000 + i, start: start})
+		a := like
+		a.name, a.port = fmt.Sprint("app", i), 8000+i
+		apps = append(apps, &a)
 	}
 	return apps, h.install(ctx, apps...)
 }
@@ -129,7 +131,7 @@ func teams(ctx context.Context, b *bench) error {
 			inTurn, atOnce []float64
 		}{{appHosts: theirs}, {appHosts: ours}}
 		for i := range sides {
-			if sides[i].apps, err = sides[i].installApps(ctx, 0, services, time.Second); err != nil {
+			if sides[i].apps, err = sides[i].installApps(ctx, 0, services, app{start: time.Second}); err != nil {
 				return err
 			}
 		}
@@ -210,7 +212,7 @@ func manyServices(ctx context.Context, b *bench) error {
 		var apps []*app
 		var watched, unwatched []cost
 		for _, services := range []int{5, 50} {
-			more, err := h.installApps(ctx, len(apps), services, 0)
+			more, err := h.installApps(ctx, len(apps), services, app{quiet: true})
 			if err != nil {
 				return err
 			}

@@ -21,7 +21,9 @@ type app struct {
 	port  int
 	files int           // further files in its tree, of appFileSize each
 	start time.Duration // added to each start
-	round int           // the newest release is 1.0.round
+	// quiet gives it probes that start no program. With many apps, curl would use up the cores that all hosts share.
+	quiet bool
+	round int // the newest release is 1.0.round
 }
 
 const appFileSize = 10 << 10
@@ -45,6 +47,7 @@ Type=notify
 User=nobody
 SuccessExitStatus=143
 KillMode=mixed
+RuntimeDirectory=%[1]s
 %[2]s
 ExecStart=/opt/%[1]s/haproxy -Ws -f /opt/%[1]s/app.cfg
 `
@@ -52,9 +55,23 @@ ExecStart=/opt/%[1]s/haproxy -Ws -f /opt/%[1]s/app.cfg
 const appManifest = `name: %[1]s
 unit: %[1]s.service
 files: {/opt/%[1]s: dist}
-running-version: curl -fsS http://127.0.0.1:%[2]d/version
-healthy: curl -fsS http://127.0.0.1:%[2]d/health
 `
+
+const curlProbes = `running-version: curl -fsS http://127.0.0.1:%[1]d/version
+healthy: curl -fsS http://127.0.0.1:%[1]d/health
+`
+
+const quietProbes = `running-version: read -r version < /opt/%[1]s/version; echo $version
+healthy: test -d /run/%[1]s
+`
+
+func (a *app) manifest() []byte {
+	text := fmt.Appendf(nil, appManifest, a.name)
+	if a.quiet {
+		return fmt.Appendf(text, quietProbes, a.name)
+	}
+	return fmt.Appendf(text, curlProbes, a.port)
+}
 
 // unpackPlay gives all hosts the release at once. switchPlay then takes one host at a time, and alone it goes back.
 const unpackPlay = `- hosts: all
@@ -133,7 +150,8 @@ func (h *appHosts) writeRelease(a *app) error {
 			return err
 		}
 	}
-	return os.WriteFile(dist+"/app.cfg", fmt.Appendf(nil, appConfig, a.port, a.version(a.round)), 0o644)
+	return errors.Join(os.WriteFile(dist+"/version", []byte(a.version(a.round)+"\n"), 0o644),
+		os.WriteFile(dist+"/app.cfg", fmt.Appendf(nil, appConfig, a.port, a.version(a.round)), 0o644))
 }
 
 // build makes the file of the newest release: a signed package, or a tar.gz for the playbook.
@@ -146,7 +164,7 @@ func (h *appHosts) build(ctx context.Context, a *app) error {
 		line = []string{h.bench.old + "/theseus", "package", "build", "app.yaml", "--version", a.version(a.round),
 			"--key", h.Shared + "/packages.key", "-o", "release.zip"}
 	}
-	err := errors.Join(os.RemoveAll(h.source(a)+"/release.zip"), os.WriteFile(h.source(a)+"/app.yaml", fmt.Appendf(nil, appManifest, a.name, a.port), 0o644))
+	err := errors.Join(os.RemoveAll(h.source(a)+"/release.zip"), os.WriteFile(h.source(a)+"/app.yaml", a.manifest(), 0o644))
 	if err != nil {
 		return err
 	}

@@ -34,10 +34,12 @@ type Prover struct {
 	inTree string   // the tree's real directory
 	Trees  string   // the real directory of all trees
 	places []string // the adopted paths, both as written and with their parents' symlinks resolved
+	treeOf func(file string) string
 }
 
 func NewProver(s records.Service, t records.Tree) Prover {
 	p := Prover{Service: s, Tree: t, inTree: disk.RealPlace(s.TreeDir(t.Image)), Trees: filepath.Dir(disk.RealPlace(s.TreeDir(t.Image)))}
+	p.treeOf = TreeFinder(s)
 	for _, path := range t.Manifest.Paths {
 		place := disk.RealPlace(s.Root + path)
 		p.places = append(p.places, s.Root+path, place)
@@ -57,7 +59,7 @@ func (p Prover) InCurrent(u proc.Use) bool {
 	if u.Kind == proc.Argument && (p.Adopted(u.Path) || p.Adopted(disk.RealPlace(u.Path))) {
 		return true
 	}
-	inOtherTree := TreeFinder(p.Service)(u.Path) != ""
+	inOtherTree := p.treeOf(u.Path) != ""
 	return tree.Within(u.Path, p.inTree) || p.Baseline && !inOtherTree && (p.Adopted(u.Path) || tree.Within(u.Path, p.Trees))
 }
 

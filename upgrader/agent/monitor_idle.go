@@ -80,11 +80,12 @@ func stampOf(service, stamp string) (own string) {
 	return own
 }
 
-// isQueued reports whether a run waits between two turns while another run has one. Each turn probes the instances itself, and
+// isQueued reports whether a run waits for its checks or its next turn while another run has one. Each turn probes the instances itself, and
 // with many runs the probes of those in line would leave no time for the turns.
 func isQueued(up *model.Upgrade, runs []*model.Upgrade) bool {
 	hasTurn := func(other *model.Upgrade) bool { return other.Turn != nil }
-	return up.Phase == model.PhaseRolling && up.Turn == nil && !up.Outage.Active() && slices.ContainsFunc(runs, hasTurn)
+	needsHosts := up.Phase == model.PhaseChecking || up.Phase == model.PhaseRolling
+	return needsHosts && up.Turn == nil && !up.Outage.Active() && slices.ContainsFunc(runs, hasTurn)
 }
 
 // notice keeps an instance from being idle for a while.

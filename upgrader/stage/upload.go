@@ -25,6 +25,9 @@ type Receiver struct {
 	// Room returns the reasons why this member lacks space for a package.
 	Room func(model.Archive) []string
 
+	// first holds a value while an upload watches for the end of another's staging. The others wait behind it.
+	first chan struct{}
+
 	mu     sync.Mutex      // guards the fields below
 	held   map[string]bool // digests of packages about to be announced
 	active map[string]int  // uploads in progress, by user
@@ -32,7 +35,7 @@ type Receiver struct {
 
 // NewReceiver returns a Receiver and registers its handlers for calls from other members.
 func NewReceiver(a *Admission, room func(model.Archive) []string) *Receiver {
-	r := &Receiver{Node: a.Node, Admission: a, Room: room, held: map[string]bool{}, active: map[string]int{}}
+	r := &Receiver{Node: a.Node, Admission: a, Room: room, first: make(chan struct{}, 1), held: map[string]bool{}, active: map[string]int{}}
 	r.Cluster.Handle(pathPartial, r.handlePartial)
 	r.Cluster.HandleStream(pathPart, r.handleRange)
 	return r

@@ -108,6 +108,7 @@ func obstacle(p ledger.Picture, a model.Archive) (wait time.Duration, err error)
 func (r *Receiver) awaitPlace(ctx context.Context, a model.Archive) (there bool, err error) {
 	var awaited time.Duration // the limit of the present wait
 	var expired <-chan time.Time
+	isFirst := false
 	for {
 		changed := r.Records.Changed()
 		p, err := r.Admission.snapshot()
@@ -124,7 +125,14 @@ func (r *Receiver) awaitPlace(ctx context.Context, a model.Archive) (there bool,
 		if limit != awaited {
 			awaited, expired = limit, time.After(limit)
 		}
+		var first chan<- struct{}
+		if limit == placeLimit && !isFirst {
+			first, changed = r.first, nil // or each change of the records would wake every waiting upload
+		}
 		select {
+		case first <- struct{}{}:
+			isFirst = true
+			defer func() { <-r.first }()
 		case <-changed:
 		case <-expired:
 			return false, refusal
