@@ -206,32 +206,25 @@ func manyFiles(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// manyServices measures the releases of ten times the services, with and without the probes of their neighbours.
+// manyServices measures the releases of ten times the services.
 func manyServices(ctx context.Context, b *bench) error {
 	return b.withAppHosts(ctx, func(h *appHosts) error {
 		var apps []*app
-		var watched, unwatched []cost
+		var costs []cost
 		for _, services := range []int{5, 50} {
 			more, err := h.installApps(ctx, len(apps), services, app{quiet: true})
 			if err != nil {
 				return err
 			}
 			apps = append(apps, more...)
-			h.flags = []string{"--ignore", "unhealthy"}
-			without, err := h.costOfRelease(ctx, apps...)
+			c, err := h.costOfRelease(ctx, apps...)
 			if err != nil {
 				return err
 			}
-			h.flags = nil
-			with, err := h.costOfRelease(ctx, apps...)
-			if err != nil {
-				return err
-			}
-			watched, unwatched = append(watched, with), append(unwatched, without)
+			costs = append(costs, c)
 		}
 		t := table{title: "a release of every service at once on three hosts, with the memory of one host's daemon and root helper"}
-		t.addGrowth("5 services", "50 services", watched)
-		t.addGrowth("5 services, --ignore unhealthy", "50 services, --ignore unhealthy", unwatched)
+		t.addGrowth("5 services", "50 services", costs)
 		t.print(b)
 		return nil
 	})

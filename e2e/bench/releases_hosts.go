@@ -100,7 +100,6 @@ type appHosts struct {
 	bench    *bench
 	dir      string
 	password string
-	flags    []string // further ones for each upgrade
 }
 
 // withBothSides runs do on two new sets of hosts.
@@ -225,7 +224,7 @@ func (h *appHosts) goBack(ctx context.Context, a *app) error {
 }
 
 func (h *appHosts) upgrade(ctx context.Context, args ...string) error {
-	args = slices.Concat([]string{"system", "upgrade"}, args, []string{"--probation", "0s", "--soak", "0s"}, h.flags)
+	args = slices.Concat([]string{"system", "upgrade"}, args, []string{"--probation", "0s", "--soak", "0s"})
 	began := time.Now()
 	if err := runCommand(h.CLI(ctx, h.Hosts[0], h.password, args...)); err != nil || !*transcripts {
 		return err
