@@ -73,10 +73,10 @@ func rolls(e lease.Estate, up *model.Upgrade) string {
 func (p Picture) linked(up *model.Upgrade, describe func(*model.Upgrade) string) string {
 	e := p.Estate()
 	for _, other := range p.Runs {
-		if other.ID == up.ID || !e.IsSeparate(other) {
+		if other.ID == up.ID || !e.IsSeparate(other) || !e.Linked(up, other) {
 			continue
 		}
-		if why := describe(other); why != "" && e.Linked(up, other) {
+		if why := describe(other); why != "" {
 			return why
 		}
 	}
