@@ -83,7 +83,7 @@ func (j *multiHop) runHop(h catalog.Hop, final bool) error {
 		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `%s`, then repeat this command",
 			h.Item.Version, run.CommandFor(j.last, "resume"))
 	}
-	if err := j.verify(h.Item.Version); err != nil || j.last.Completed {
+	if err := j.verify(h.Item); err != nil || j.last.Completed {
 		return err
 	}
 	if continued := j.files[h.Item.SHA256] == nil; final && !(continued && j.completesLast(j.last)) {
@@ -92,7 +92,7 @@ func (j *multiHop) runHop(h catalog.Hop, final bool) error {
 	if err := j.complete(api); err != nil {
 		return err
 	}
-	return j.verify(h.Item.Version)
+	return j.verify(h.Item)
 }
 
 // awaitEarlierMigrations waits for the migrations that follow the previous completion, since a start would drop them.

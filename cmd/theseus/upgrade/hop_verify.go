@@ -16,21 +16,22 @@ const settleLimit = 30 * time.Second
 // verifyFirst verifies the cluster before the first hop. A problem found only after that hop would stop the
 // path, possibly too late for a rollback.
 func (j *multiHop) verifyFirst() error {
-	return j.settle("before the first hop", "nothing was changed; repair the cluster and repeat this command", j.hops[0].Item.Services)
+	first := j.hops[0].Item
+	return j.settle(first, "before the first hop", "nothing was changed; repair the cluster and repeat this command", first.Services)
 }
 
-// verify verifies the cluster after the hop to a version.
-func (j *multiHop) verify(version string) error {
-	return j.settle("on "+version, "repair the cluster and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible", nil)
+// verify verifies the cluster after the hop to a package.
+func (j *multiHop) verify(it catalog.Item) error {
+	return j.settle(it, "on "+it.Version, "repair the cluster and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible", nil)
 }
 
 // settle repeats `theseus system upgrade verify` until it passes, for at most settleLimit. For the services
 // in next, it tolerates hosts that differ in version and files.
-func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
+func (j *multiHop) settle(it catalog.Item, when, remedy string, next []catalog.Service) error {
 	ctx, announced := j.c.Context(), false
 	api := j.api
-	if services := j.hops[0].Item.Services; len(services) > 0 { // other teams may deploy meanwhile
-		api = api.ForUpgrade(services[0].Name)
+	if it.OfServices() { // other teams may deploy meanwhile
+		api = api.ForUpgrade(it.Services[0].Name)
 	}
 	for until := time.Now().Add(settleLimit); ; {
 		var report model.VerifyReport

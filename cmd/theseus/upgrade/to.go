@@ -101,7 +101,7 @@ func upgradeThrough(g guide, t *toFlags) error {
 		j.hopPath, err = findPath(g.c.Context(), api, target, in)
 		if errors.Is(err, catalog.ErrArrived) { // the last hop may have completed after an earlier command was killed
 			j.write(err.Error())
-			return j.verify(target.Version)
+			return j.verify(target)
 		}
 		if err != nil {
 			return err
