@@ -22,7 +22,8 @@ func (j *multiHop) verifyFirst() error {
 
 // verify verifies the cluster after the hop to a package.
 func (j *multiHop) verify(it catalog.Item) error {
-	return j.settle(it, "on "+it.Version, "repair the cluster and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible", nil)
+	remedy := "repair the cluster and repeat this command; `" + commandOn(it, "status") + "` shows whether a rollback is still possible"
+	return j.settle(it, "on "+it.Version, remedy, nil)
 }
 
 // settle repeats `theseus system upgrade verify` until it passes, for at most settleLimit. For the services

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/internal/helptext"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/model/kind"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/catalog"
 )
@@ -150,6 +151,14 @@ func (j *multiHop) checkOptions() error {
 	return nil
 }
 
+// commandOn returns a command for the upgrade to a package. It names a package of services, since other teams may have upgrades open.
+func commandOn(it catalog.Item, verb string) string {
+	if it.OfServices() {
+		return kind.PackageCommand(it.Name, verb)
+	}
+	return kind.PackageCommand("", verb)
+}
+
 // describe returns the path and its consequences, for the operator's confirmation.
 func (j *multiHop) describe() []string {
 	target := j.hops[len(j.hops)-1].Item
@@ -178,7 +187,7 @@ func (j *multiHop) describe() []string {
 	case len(j.hops) == 1:
 		return lines
 	case j.waitsForOperator():
-		lines = append(lines, "the command stops after each hop, until you run `theseus system upgrade complete` and repeat it")
+		lines = append(lines, "the command stops after each hop, until you run `"+commandOn(target, "complete")+"` and repeat it")
 	case j.o.Soak == nil:
 		lines = append(lines, "each hop soaks for 30m before it is completed; --soak changes that")
 	}
