@@ -84,7 +84,8 @@ func LowestVersion(rows []model.Progress) (version string) {
 // since its version is the lowest.
 func FirstVersion(to model.Archive, rows []model.Progress) string {
 	moving := slices.DeleteFunc(slices.Clone(rows), func(row model.Progress) bool {
-		return to.Return && row.Image == to.Build(row.Service).Image
+		b := to.Build(row.Service)
+		return to.Return && b != nil && row.Image == b.Image
 	})
 	return cmp.Or(LowestVersion(moving), LowestVersion(rows))
 }

@@ -30,3 +30,10 @@ func TestFirstVersion_ReturnSkipsHostsThatAreBack(t *testing.T) {
 		t.Errorf("without one: %s", got)
 	}
 }
+
+func TestFirstVersion_RowOfAnotherService(t *testing.T) {
+	to := model.Archive{Return: true, Services: []model.ServiceBuild{{Name: "shop", Version: "1.0.6", Image: "six"}}}
+	if got := FirstVersion(to, []model.Progress{{Service: "wiki", From: "2.0.0"}}); got != "2.0.0" {
+		t.Errorf("got %s, want 2.0.0", got)
+	}
+}
