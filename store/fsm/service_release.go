@@ -78,7 +78,7 @@ func releaseInstances(e entry, u *model.Upgrade) (all []model.Instance, members 
 	}
 	estate, err := NewView(e.tx).Brief().estate()
 	for _, row := range u.Members {
-		if in := estate.Members[row.ID].Instance(row.Service); in != nil && !in.Registered {
+		if in := estate.Members[row.ID].Instance(row.Service); in != nil && !in.Registered && u.Archive.Build(row.Service) != nil {
 			all = append(all, *in)
 		}
 	}
