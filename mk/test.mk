@@ -58,9 +58,10 @@ only  = -run "^($$($(names)))$$" $$($(apart) | $(directories))
 directories = sed 's,/[^/]*$$,,' | sort -u
 
 # The race detector is five times slower, so it tests only those packages of the daemon whose code or
-# tests are concurrent, or have sweeps to leave out. `make race` covers all packages.
+# tests are concurrent, or have sweeps to leave out. The simulator would take as long as a third of them, and
+# upgrader/agent/wiring runs the same agents concurrently. `make race` covers all packages.
 concurrent = ^\s*go |\.Go\(|[/"]sync[/"]|\bchan\b|AfterFunc|synctest|httptest\.New.*Server|^//go:build .*!race
-single     = /(e2e|cmd/theseus|examples|internal/kv|model|staging/pack|host/recipe|store/fsm)(/|$$)
+single     = /(e2e|cmd/theseus|examples|internal/kv|model|staging/pack|host/recipe|store/fsm|upgrader/simulation)(/|$$)
 sources    = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
 tested     = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
 raced      = $(filter $(tested),$(shell grep -rlE $(sources) '$(concurrent)' . | $(directories) | grep -vE '$(single)'))
