@@ -24,6 +24,7 @@ const rootVariable = "THESEUS_FAKE_HOST"
 type Host struct {
 	*testing.T
 	lastPID int
+	calls   string // the file that Calls reads
 
 	mu         sync.Mutex
 	units      map[string]Props
@@ -61,7 +62,7 @@ func Each[C any](t *testing.T, cases map[string]C, test func(*Host, C)) {
 		}
 		root = "/n"
 		t.Run(name, func(t *testing.T) {
-			h := &Host{T: t, lastPID: FirstPID - 1, units: map[string]Props{}, hooks: map[string]func() error{}}
+			h := &Host{T: t, lastPID: FirstPID - 1, calls: "/calls", units: map[string]Props{}, hooks: map[string]func() error{}}
 			h.Files("/tmp/", "/usr/bin/", "/run/systemd/", "/dev/null", "/etc/group", "/proc/sys/kernel/random/boot_id=first",
 				"/etc/passwd=root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n")
 			h.Files("/proc/1/mountinfo", "/proc/net/tcp", "/proc/net/udp", "/proc/net/route")

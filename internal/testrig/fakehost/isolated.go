@@ -24,7 +24,8 @@ func Isolated(t *testing.T, test func(*Host), flags ...string) {
 		runIsolated(t, flags)
 		return
 	}
-	h := &Host{T: t, units: map[string]Props{}, hooks: map[string]func() error{}}
+	const calls = "/run/calls" // the root directory is the machine's, which all isolated hosts share
+	h := &Host{T: t, calls: calls, units: map[string]Props{}, hooks: map[string]func() error{}}
 	syscall.Umask(0o022)
 	h.Check(syscall.Sethostname([]byte("n1")))
 	h.Check(syscall.Mount("proc", "/proc", "proc", 0, ""))

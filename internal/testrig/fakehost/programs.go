@@ -11,7 +11,7 @@ import (
 // call without one fails.
 func (h *Host) Answer(call, script string) {
 	name, args, _ := strings.Cut(call, " ")
-	head := "#!/bin/sh\nprintf '%s\\n' \"" + name + " $*\" >>/calls\ncase \"$*\" in\n"
+	head := "#!/bin/sh\nprintf '%s\\n' \"" + name + " $*\" >>" + h.calls + "\ncase \"$*\" in\n"
 	earlier := cmp.Or(strings.TrimPrefix(h.Read("/usr/bin/"+name), head), "*) echo unexpected call >&2; exit 99;;\nesac\n")
 	h.Files(fmt.Sprintf("/usr/bin/%s*=%s*'%s'*) %s;;\n%s", name, head, args, script, earlier))
 }
@@ -21,10 +21,10 @@ func (h *Host) Prints(call string, lines ...string) {
 	h.Answer(call, "printf '%s\\n' '"+strings.ReplaceAll(strings.Join(lines, "\n"), "'", `'\''`)+"'")
 }
 
-// Calls returns and forgets the lines of /calls: the calls of programs, and the jobs that systemd was given.
+// Calls returns and forgets the calls of programs, and the jobs that systemd was given.
 func (h *Host) Calls() string {
-	defer h.Files("-/calls")
-	return strings.ReplaceAll(strings.TrimSpace(h.Read("/calls")), "\n", ", ")
+	defer h.Files("-" + h.calls)
+	return strings.ReplaceAll(strings.TrimSpace(h.Read(h.calls)), "\n", ", ")
 }
 
 // Debian installs an apt and a dpkg that have version 1 of the package lib, and a security update to version 2.

@@ -149,7 +149,7 @@ func (h *Host) reply(m *dbus.Message) ([]any, error) {
 		name = m.Body[0].(string)
 	}
 	if ofUnit && verb != "ResetFailed" {
-		h.appendLine("/calls", strings.TrimSuffix(fmt.Sprint(verb, " ", name, " ", m.Body[1]), " replace"))
+		h.appendLine(h.calls, strings.TrimSuffix(fmt.Sprint(verb, " ", name, " ", m.Body[1]), " replace"))
 	}
 	h.mu.Lock()
 	hook := h.hooks[verb+" "+name]
