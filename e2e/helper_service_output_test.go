@@ -179,17 +179,9 @@ func hides(t *testing.T, p *browser.Page, texts ...string) {
 // confirm presses a button, fills in its dialog from alternating field names and values, and confirms.
 func confirm(t *testing.T, p *browser.Page, button string, fields ...string) {
 	t.Helper()
-	check(t, p.Click(button))
-	dialog := func(open string) {
-		check(t, lab.Until(testContext(t), "the dialog of "+button, func() (bool, error) {
-			is, err := p.Value(`document.querySelector("dialog[open]") !== null`)
-			return is == open, err
-		}))
-	}
-	dialog("true")
+	openDialog(t, p, button)
 	for field := range slices.Chunk(fields, 2) {
 		must[string](t)(p.Value(fmt.Sprintf(`document.querySelector("dialog [name=%s]").value = %q`, field[0], field[1])))
 	}
-	check(t, p.Click(button))
-	dialog("false")
+	check(t, p.Confirm(button))
 }
