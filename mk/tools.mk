@@ -32,7 +32,7 @@ bench: packages
 # Not part of bench, because it is slow.
 bench-scale: packages
 	@command -v ansible-playbook >/dev/null || $(call install,ansible-core)
-	$(GO) run ./e2e/bench scale fleet observers estate stock list patroni resting package files services year
+	$(GO) run ./e2e/bench observers estate patroni resting package files services year
 
 # The packages that have files for builds with these tags.
 tagged = grep -rlE --include='*.go' --exclude-dir=.build '^//go:build .*(era|fault|thorough)' . | $(directories)

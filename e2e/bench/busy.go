@@ -37,3 +37,20 @@ func busy(ctx context.Context, b *bench) error {
 		return nil
 	})
 }
+
+// slowest returns the longest response time.
+func slowest(tallies lab.Tallies) (longest time.Duration) {
+	for _, t := range tallies {
+		longest = max(longest, t.Slowest)
+	}
+	return longest
+}
+
+// failures adds to the table the number of failed writes, and the reasons for the first few.
+func (t *table) failures(tallies lab.Tallies) {
+	t.aim(fmt.Sprintf("writes that failed, of %d", tallies.Requests()), "%.0f", float64(tallies.Failed()), 0)
+	all := tallies.Failures()
+	for _, f := range all[:min(len(all), 5)] {
+		t.add("", "%s", f)
+	}
+}

@@ -2,24 +2,34 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          all the names in the next entry
-//	bench NAME     one of: service, patch, undo, offline, backfill, turn, waves, tree, releases, teams, stage, memory,
-//	               changes, rollout, handover, busy, hostile, reads, traffic, writes, idle, loss, etcd, drain, trial
-//	bench scale    how costs grow with the number of voters
-//	bench observers  an upgrade of Theseus in waves and without, beside the last release; -sides chooses among them
-//	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
-//	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
-//	bench stock    the measure patch on stock servers, with Debian's real updates
-//	bench list     `host list` on a hundred booted hosts
-//	bench patroni  what the clients of a Patroni stack notice of a maintenance and a patch, beside switchovers by hand
-//	bench resting  the CPU that an idle host of that stack spends on Theseus, beside the last release
-//	bench package  an upgrade with the package for one platform, beside the last release with its full zip
-//	bench files    a release of 100,000 files, beside one of 10,000
-//	bench services releases of 50 services at once, beside 5
-//	bench year     the history, the status and the dashboard after a thousand releases
+// Its arguments name the measures. Without any, it runs these:
 //
-// The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
-// the size of fleet and list. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
+//	service    a new build of etcd on three hosts, beside a playbook
+//	patch      a patch and a reboot of three hosts, beside a playbook
+//	offline    a release with an offline migration, beside the last release, a playbook and the bare commands
+//	waves      a service on 30 hosts, in waves and one host at a time
+//	releases   a release of 10,000 files and the return from it, beside a playbook
+//	teams      five services at once and one after another, beside playbooks
+//	memory     the staging of 256 MiB and of 2 GiB, beside bare transfers
+//	rollout    an upgrade of Theseus under a client on each member, beside the last release
+//	busy       the same upgrade under 600 clients at full speed
+//	writes     the latency and the throughput of writes, beside the last release
+//	idle       the CPU of an idle cluster
+//	loss       the pause of writes after the leader is killed or frozen
+//
+// These are slow, and run only when named:
+//
+//	observers  an upgrade of many members in waves and without, beside the last release
+//	estate     a patch of 24 booted hosts in 8 clusters, beside two playbooks
+//	patroni    a maintenance and a patch as the clients of a Patroni stack see them, beside switchovers by hand
+//	resting    the CPU that an idle host of that stack spends on Theseus, beside the last release
+//	package    an upgrade of Theseus with the upload of a release's package, beside the last release
+//	files      a release of 100,000 files, beside one of 10,000
+//	services   releases of 50 services at once, beside 5
+//	year       the history, the status and the dashboard after a thousand releases
+//
+// Flags go before the names. -members N sizes observers, and -sides chooses among its upgrades. -clusters N and
+// -reboot TIME size the estate, and -transcripts shows where a run spends its time.
 package main
 
 import (
@@ -46,7 +56,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "observers", "estate", "stock", "list", "patroni", "resting", "package", "files", "services", "year"}
+var onRequest = []string{"observers", "estate", "patroni", "resting", "package", "files", "services", "year"}
 
 type measure struct {
 	name string
@@ -57,35 +67,18 @@ type measure struct {
 var measures = []measure{
 	{"service", service},
 	{"patch", patch},
-	{"undo", undo},
 	{"offline", offline},
-	{"backfill", backfill},
-	{"turn", turn},
 	{"waves", waves},
-	{"tree", tree},
 	{"releases", releases},
 	{"teams", teams},
-	{"stage", stage},
 	{"memory", memory},
-	{"changes", changes},
 	{"rollout", rollout},
-	{"handover", handover},
 	{"busy", busy},
-	{"drain", drain},
-	{"hostile", hostile},
-	{"reads", reads},
-	{"traffic", traffic},
 	{"writes", writes},
-	{"etcd", etcd},
 	{"idle", idle},
 	{"loss", loss},
-	{"trial", trial},
-	{"scale", scale},
 	{"observers", observers},
-	{"fleet", fleet},
 	{"estate", estate},
-	{"stock", patchStock},
-	{"list", list},
 	{"patroni", patroni},
 	{"resting", resting},
 	{"package", platformPackage},
@@ -95,9 +88,6 @@ var measures = []measure{
 }
 
 func main() {
-	if len(os.Args) == 2 && os.Args[1] == bareArg {
-		exit(serveBare(os.Stdin, os.Stdout))
-	}
 	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, fmt.Errorf("it took longer than %s", limit))
 	defer cancel()
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)

@@ -12,42 +12,30 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// sampleEvery is the usual interval between two samples of the memory.
+// sampleEvery is the interval between two samples of the memory.
 const sampleEvery = 10 * time.Millisecond
 
 // meter records a member's resource usage until Stop.
 type meter struct {
 	process lab.Process
 	cpu     int64
-	written int64
 
 	stop context.CancelFunc
 	done sync.WaitGroup
-	from int64 // RssAnon in KiB, at the start
-	peak int64 // highest sample; owned by the sampler until done
+	peak int64 // highest RssAnon in KiB; owned by the sampler until done
 	err  error
 }
 
 // usage is a process's resource usage.
 type usage struct {
-	cpu     time.Duration
-	written int64 // bytes to the disk
-	from    int64 // bytes of anonymous memory before
-	peak    int64 // peak anonymous memory
+	cpu  time.Duration
+	peak int64 // bytes of anonymous memory
 }
-
-// memoryGrowth returns the growth of anonymous memory.
-func (u usage) memoryGrowth() int64 { return u.peak - u.from }
 
 // startMeters puts a meter on every member.
-func startMeters(ctx context.Context, c *lab.Cluster) ([]*meter, error) {
-	return startMetersEvery(ctx, c.Members, sampleEvery)
-}
-
-// startMetersEvery puts meters on some members, which sample the memory at the given interval.
-func startMetersEvery(ctx context.Context, some []*lab.Member, interval time.Duration) (all []*meter, err error) {
-	for _, m := range some {
-		t, err := startMeter(ctx, m, interval)
+func startMeters(ctx context.Context, c *lab.Cluster) (all []*meter, err error) {
+	for _, m := range c.Members {
+		t, err := startMeter(ctx, m)
 		if err != nil {
 			_, err = stopMeters(all, err)
 			return nil, err
@@ -67,7 +55,7 @@ func stopMeters(all []*meter, err error) (uses []usage, _ error) {
 	return uses, err
 }
 
-func startMeter(ctx context.Context, m *lab.Member, interval time.Duration) (*meter, error) {
+func startMeter(ctx context.Context, m *lab.Member) (*meter, error) {
 	p, runs := m.Daemon()
 	if !runs {
 		return nil, fmt.Errorf("%s is not running", m.Name)
@@ -77,19 +65,13 @@ func startMeter(ctx context.Context, m *lab.Member, interval time.Duration) (*me
 	if t.cpu, err = p.CPU(); err != nil {
 		return nil, err
 	}
-	if t.written, err = p.IO("write_bytes"); err != nil {
-		return nil, err
-	}
-	if t.from, err = t.anon(); err != nil {
-		return nil, err
-	}
 	ctx, t.stop = context.WithCancel(ctx)
-	t.done.Go(func() { t.sample(ctx, interval) })
+	t.done.Go(func() { t.sample(ctx) })
 	return t, nil
 }
 
-func (t *meter) sample(ctx context.Context, interval time.Duration) {
-	tick := time.NewTicker(interval)
+func (t *meter) sample(ctx context.Context) {
+	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
 	for { // only the last sample's error counts, because a sample can fail during an exec
 		var now int64
@@ -122,7 +104,6 @@ func (t *meter) Stop() (u usage, err error) {
 	if err != nil {
 		return u, err
 	}
-	written, err := t.process.IO("write_bytes")
 	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux that Go runs on
-	return usage{cpu: time.Duration(cpu-t.cpu) * tick, written: written - t.written, from: t.from << 10, peak: t.peak << 10}, err
+	return usage{cpu: time.Duration(cpu-t.cpu) * tick, peak: t.peak << 10}, nil
 }

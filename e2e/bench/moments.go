@@ -6,16 +6,7 @@ import (
 	"time"
 )
 
-// Internal timings are read from a member's log and the transcript, which both use this machine's clock.
-
-// firstTimeOf returns the time of the first transcript line that contains what.
-func firstTimeOf(transcript []string, what string) (time.Time, error) {
-	all, err := timesOf(transcript, what)
-	if err != nil {
-		return time.Time{}, err
-	}
-	return all[0], nil
-}
+// Internal timings are read from the transcript, which uses this machine's clock.
 
 // timesOf returns the times of all transcript lines that contain what, or an error if there is none.
 func timesOf(transcript []string, what string) (all []time.Time, err error) {

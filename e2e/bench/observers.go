@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -14,7 +15,10 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
-var observerSides = flag.String("sides", "25%,1,release", "in the measure observers: values of --max-unavailable, and the last release")
+var (
+	fleetSize     = flag.Int("members", 100, "the number of members in the measure observers")
+	observerSides = flag.String("sides", "25%,1,release", "in the measure observers: values of --max-unavailable, and the last release")
+)
 
 // observersResult holds the figures of one upgrade. All but the first are of its rollout, from the start to the completion.
 type observersResult struct {
@@ -176,4 +180,30 @@ func (r *observersResult) start(ctx context.Context, c *lab.Cluster, options str
 		fmt.Fprintln(os.Stderr, "the start was refused:", err)
 		sleep.For(ctx, 5*time.Second)
 	}
+}
+
+// awaitCompletion asks a voter for the status every second until the upgrade is completed.
+func awaitCompletion(ctx context.Context, c *lab.Cluster) error {
+	var s lab.Status
+	err := lab.Until(ctx, "the upgrade to end", func() (_ bool, err error) {
+		sleep.For(ctx, time.Second)
+		s, err = c.Status(ctx, c.Members[0])
+		return s.Completed || s.Status == "failed", err
+	})
+	if err == nil && (!s.Completed || s.InStep("done") != len(c.Members)) {
+		err = fmt.Errorf("the upgrade ended %s with %d members done: %s", s.Status, s.InStep("done"), s.Final)
+	}
+	return err
+}
+
+// countElections returns how often a voter has become the leader.
+func countElections(c *lab.Cluster) (n int, err error) {
+	for _, m := range c.Members[:members] {
+		log, err := os.ReadFile(m.Log())
+		if err != nil {
+			return 0, err
+		}
+		n += bytes.Count(log, []byte("this member leads the cluster"))
+	}
+	return n, nil
 }

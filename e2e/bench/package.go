@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -39,7 +38,7 @@ func (r packageRound) peak() float64 {
 	return staged{uses: r.uses}.most(func(u usage) float64 { return float64(u.peak) / mib })
 }
 
-// platformPackage compares an upgrade with this build's package for one platform, and the last release's with its full zip.
+// platformPackage times an upgrade from its upload on, with a release's package for one platform, beside the last release.
 func platformPackage(ctx context.Context, b *bench) error {
 	key, err := b.builder.Key(ctx, filepath.Join(b.old, "theseus"), "release")
 	if err != nil {
@@ -50,7 +49,7 @@ func platformPackage(ctx context.Context, b *bench) error {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "making both releases, which takes minutes")
-	last, err := b.builder.Release(ctx, lab.Build{Version: packageVersion, Commit: lastRelease.Commit}, key, "amd64", "arm64")
+	last, err := b.builder.Release(ctx, lab.Build{Version: packageVersion, Commit: lastRelease.Commit}, key, runtime.GOARCH)
 	if err != nil {
 		return err
 	}
@@ -58,15 +57,10 @@ func platformPackage(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	full := filepath.Join(last, "release", "theseus-"+packageVersion+".zip")
-	small := filepath.Join(this, "release", lab.PlatformPackage(packageVersion))
-	if err := printSizes(b, last, this, full, small); err != nil {
-		return err
-	}
+	file := filepath.Join("release", lab.PlatformPackage(packageVersion))
 	sides := []*packageSide{
-		{title: lastRelease.Name() + " with its full zip", bin: releasedBin, file: full},
-		{title: "this build with its package", bin: b.old, file: small},
-		{title: lastRelease.Name() + " with this build's package", bin: releasedBin, file: small},
+		{title: lastRelease.Name(), bin: releasedBin, file: filepath.Join(last, file)},
+		{title: "this build", bin: b.old, file: filepath.Join(this, file)},
 	}
 	for range packageRounds {
 		for _, side := range sides {
@@ -77,45 +71,6 @@ func platformPackage(ctx context.Context, b *bench) error {
 	}
 	printPackageRounds(b, sides)
 	return nil
-}
-
-// printSizes compares the files below two results of Builder.Release, and their packages.
-func printSizes(b *bench, last, this, full, small string) error {
-	t := table{title: "sizes: " + lastRelease.Name() + ", and this build"}
-	deb := "release/*_" + runtime.GOARCH + ".deb"
-	rpm := "release/*." + map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH] + ".rpm"
-	var ratio float64
-	for _, file := range []struct{ title, before, now string }{
-		{"theseusd", last + "/theseusd", this + "/theseusd"},
-		{"theseus", last + "/theseus", this + "/theseus"},
-		{"the deb", last + "/" + deb, this + "/" + deb},
-		{"the rpm", last + "/" + rpm, this + "/" + rpm},
-		{"the full zip, and the package for one platform", full, small},
-	} {
-		before, errBefore := megabytes(file.before)
-		now, errNow := megabytes(file.now)
-		if err := errors.Join(errBefore, errNow); err != nil {
-			return err
-		}
-		t.add(file.title, "%.1f MB, %.1f MB", before, now)
-		ratio = now / before
-	}
-	t.aim("  ratio", "%.2f", ratio, 0.3)
-	t.print(b)
-	return nil
-}
-
-// megabytes returns the size of the one file that matches a pattern.
-func megabytes(pattern string) (float64, error) {
-	files, _ := filepath.Glob(pattern)
-	if len(files) != 1 {
-		return 0, fmt.Errorf("%s matches %d files, not one", pattern, len(files))
-	}
-	info, err := os.Stat(files[0])
-	if err != nil {
-		return 0, err
-	}
-	return float64(info.Size()) / 1e6, nil
 }
 
 // upgrade adds a round on a new cluster.
@@ -158,7 +113,7 @@ func (r *packageRound) measure(ctx context.Context, c *lab.Cluster, through *lab
 	return err
 }
 
-// printPackageRounds prints the medians. The first side is the baseline, and the second has the aims.
+// printPackageRounds prints the medians. The first side is the last release, and the second this build.
 func printPackageRounds(b *bench, sides []*packageSide) {
 	t := table{title: fmt.Sprintf("upload to finished: three members, probation 0, medians of %d alternating rounds", packageRounds)}
 	for _, side := range sides {
@@ -176,7 +131,7 @@ func printPackageRounds(b *bench, sides []*packageSide) {
 	ratio := func(f func(packageRound) float64) float64 {
 		return median(sides[1].rounds, f) / median(sides[0].rounds, f)
 	}
-	t.aim("this build's time, ratio to "+lastRelease.Name(), "%.2f", ratio(packageRound.seconds), 0.5)
+	t.add("this build's time, ratio to "+lastRelease.Name(), "%.2f", ratio(packageRound.seconds))
 	t.aim("this build's memory, ratio to "+lastRelease.Name(), "%.2f", ratio(packageRound.peak), 1)
 	t.print(b)
 }

@@ -40,7 +40,7 @@ func patch(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	return b.withStack(ctx, "patch", root, func(p *patching) error {
+	return b.withStack(ctx, root, func(p *patching) error {
 		var theseus, ansible []patchCost
 		for range patchRounds {
 			ours, err := p.byTheseus(ctx)
@@ -53,43 +53,14 @@ func patch(ctx context.Context, b *bench) error {
 			}
 			theseus, ansible = append(theseus, ours), append(ansible, theirs)
 		}
-		patchTable(fmt.Sprintf("medians of %d alternating rounds", patchRounds), theseus, ansible).print(b)
+		patchTable(theseus, ansible).print(b)
 		return nil
 	})
 }
 
-// patchStock is patch on stock servers with Debian's real updates. Each side gets new hosts.
-func patchStock(ctx context.Context, b *bench) error {
-	if _, err := b.playbookRoot(ctx); err != nil {
-		return err
-	}
-	root, err := b.builder.StockRoot(ctx)
-	if err != nil {
-		return err
-	}
-	var costs [2]patchCost
-	var updates int
-	for i, side := range []func(*patching, context.Context) (patchCost, error){(*patching).byTheseus, (*patching).byPlaybook} {
-		err := b.withStack(ctx, fmt.Sprint("stock", i), root, func(p *patching) (err error) {
-			if updates, err = p.Apt.OfferStockUpdates(ctx, root); err != nil {
-				return err
-			}
-			if costs[i], err = side(p, ctx); err != nil {
-				return err
-			}
-			return p.Each(ctx, "apt-get --simulate dist-upgrade | grep '^0 upgraded'")
-		})
-		if err != nil {
-			return err
-		}
-	}
-	patchTable(fmt.Sprintf("stock hosts with Debian's %d updates, one round", updates), costs[:1], costs[1:]).print(b)
-	return nil
-}
-
 // withStack runs do on three new hosts.
-func (b *bench) withStack(ctx context.Context, name, root string, do func(*patching) error) (err error) {
-	p := &patching{bench: b, dir: filepath.Join(b.dir, filepath.Base(b.dir)+"-"+name)}
+func (b *bench) withStack(ctx context.Context, root string, do func(*patching) error) (err error) {
+	p := &patching{bench: b, dir: filepath.Join(b.dir, filepath.Base(b.dir)+"-patch")}
 	network, err := lab.BootNetwork(ctx, p.dir, root, members)
 	defer func() { err = errors.Join(err, network.Close(context.WithoutCancel(ctx))) }()
 	if err != nil {
@@ -121,8 +92,9 @@ func (p *patching) byPlaybook(ctx context.Context) (patchCost, error) {
 	return p.round(ctx, func(order []string) *exec.Cmd { return playbookCommand(ctx, p.dir, order) })
 }
 
-func patchTable(method string, theseus, ansible []patchCost) *table {
-	t := &table{title: "a patch and a reboot of three hosts with etcd, Redis and nginx, compared with a playbook with serial: 1, " + method}
+func patchTable(theseus, ansible []patchCost) *table {
+	const title = "a patch and a reboot of three hosts with etcd, Redis and nginx, compared with a playbook with serial: 1"
+	t := &table{title: fmt.Sprintf("%s, medians of %d alternating rounds", title, patchRounds)}
 	took := func(c patchCost) float64 { return c.took.Seconds() }
 	stopped := func(c patchCost) float64 { return c.etcdStopped.Seconds() }
 	etcd := func(c patchCost) float64 { return millis(c.etcdPause) }

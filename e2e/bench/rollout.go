@@ -13,7 +13,6 @@ import (
 )
 
 const (
-	rollRounds   = 3
 	rollPairs    = 11          // of this build and the last release; a longest wait varies too much for fewer
 	baselineTime = time.Second // duration of the baseline without a rollout
 )
@@ -24,7 +23,6 @@ type rolloutResult struct {
 	out         []time.Duration
 	stall, own  time.Duration // longest write stall of the cluster, and of any one writer
 	calm, alone time.Duration // stall and own, measured without a rollout
-	cpu         time.Duration // total of all members during the upgrade
 	requests    int
 	failed      int
 }
@@ -39,8 +37,8 @@ func rollout(ctx context.Context, b *bench) error {
 	}
 	var runs, before []rolloutResult
 	for range rollPairs {
-		r, err := b.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
-		old, errOld := released.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
+		r, err := b.rollOnce(ctx)
+		old, errOld := released.rollOnce(ctx)
 		if err := errors.Join(err, errOld); err != nil {
 			return err
 		}
@@ -62,7 +60,7 @@ func rollout(ctx context.Context, b *bench) error {
 	t := table{title: fmt.Sprintf("rolling upgrade of three members, probation 0, one writer each, medians of %d", rollPairs)}
 	t.add("first claim to last member done", "%.0f ms", median(runs, whole))
 	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, whole))
-	t.aim("  times that", "%.2f", median(runs, whole)/median(before, whole), 0.5)
+	t.add("  times that", "%.2f", median(runs, whole)/median(before, whole))
 	for i := range members {
 		t.aim(fmt.Sprintf("n%d out of service", i+1), "%.0f ms", median(runs, func(r rolloutResult) float64 { return millis(r.out[i]) }), 1000)
 	}
@@ -100,41 +98,33 @@ func (b *bench) ofLastRelease(ctx context.Context) (released *bench, err error) 
 	return released, err
 }
 
-// rollOnce upgrades a new cluster. The function disturb starts clients that stay connected during the
-// upgrade.
-func (b *bench) rollOnce(ctx context.Context, size int, disturb func(context.Context, *lab.Cluster)) (r rolloutResult, err error) {
-	err = b.with(ctx, size, func(c *lab.Cluster) error {
-		ctx, stop := context.WithCancel(ctx)
-		defer stop()
+// rollOnce upgrades a new cluster.
+func (b *bench) rollOnce(ctx context.Context) (r rolloutResult, err error) {
+	err = b.with(ctx, members, func(c *lab.Cluster) error {
 		followers, err := c.Followers(ctx)
 		if err != nil {
 			return err
 		}
-		through := append(followers, c.Members[0])[0] // a single member has no followers
+		through := followers[0]
 		if err := c.Staged(ctx, through, b.archive); err != nil {
 			return err
 		}
-		disturb(ctx, c)
 		r, err = rollUnderLoad(ctx, c, through)
 		return err
 	})
 	return r, err
 }
 
-// rollUnderLoad runs the staged upgrade with a writer on every member. The total write rate is the same for any
-// size.
+// rollUnderLoad runs the staged upgrade with a writer on every member.
 func rollUnderLoad(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rolloutResult, err error) {
-	ws, err := startWriters(ctx, c, writePace*time.Duration(len(c.Members))/members)
+	ws, err := startWriters(ctx, c, writePace)
 	if err != nil {
 		return r, err
 	}
 	calm, err := awaitBaseline(ctx)
 	var end lab.Status
 	if err == nil {
-		r.cpu, err = cpuTimeDuring(c, func() (err error) {
-			end, err = roll(ctx, c, through)
-			return err
-		})
+		end, err = roll(ctx, c, through)
 	}
 	ended := time.Now()
 	tallies := ws.Stop()

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -48,4 +49,12 @@ func (r *roundRobin) write(ctx context.Context, c *lab.Cluster, m *lab.Member) {
 	if err != nil {
 		r.failures = append(r.failures, lab.Failure{At: began, Client: m.Name, What: fmt.Sprintf("%.200s", err)})
 	}
+}
+
+func writeThrough(ctx context.Context, c *lab.Cluster, m *lab.Member) error {
+	a, err := c.Do(ctx, m, lab.Text("POST", "/api/v3/profiles/fleet/params/at", "", fmt.Sprint(time.Now().UnixMilli())))
+	if err == nil && a.Status != http.StatusOK && a.Status != http.StatusCreated {
+		err = a.Problem()
+	}
+	return err
 }

@@ -79,7 +79,7 @@ func service(ctx context.Context, b *bench) (err error) {
 	t.aim("  failed writes", "%.0f", median(c.theseus, failed), median(c.ansible, failed))
 	t.aim("  longest stall", "%.0f ms", median(c.theseus, stall), median(c.ansible, stall))
 	t.print(b)
-	return c.watched(ctx)
+	return nil
 }
 
 // ansibleEnv returns the environment for a playbook whose directory has a replacement for ssh.

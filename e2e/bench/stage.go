@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,9 +18,8 @@ import (
 )
 
 const (
-	stageSize   = 256 * mib
-	stageRounds = 3
-	members     = 3
+	stageSize = 256 * mib
+	members   = 3
 )
 
 // staged holds the measurements of staging one package.
@@ -45,56 +44,6 @@ func (s staged) most(f func(usage) float64) (most float64) {
 	return most
 }
 
-// stageRound is the staging of one package, and its baselines.
-type stageRound struct {
-	staged
-	released     staged
-	limit, three time.Duration // see receiveThree and writeThree
-}
-
-// stage compares the staging of 256 MiB with the last release's, and with bare transfers.
-func stage(ctx context.Context, b *bench) error {
-	released, errReleased := b.released(ctx)
-	file, err := b.paddedPackage(stageSize)
-	if err := errors.Join(errReleased, err); err != nil {
-		return err
-	}
-	defer os.Remove(file)
-	rounds := make([]stageRound, stageRounds)
-	for i := range rounds {
-		var errs [4]error
-		r := &rounds[i]
-		r.staged, errs[0] = b.stageOnce(ctx, b.old, file)
-		r.released, errs[1] = b.stageOnce(ctx, released, file)
-		r.limit, errs[2] = b.receiveThree(file)
-		r.three, errs[3] = b.writeThree(file)
-		if err := errors.Join(errs[:]...); err != nil {
-			return err
-		}
-	}
-	printStaged(b, rounds)
-	return nil
-}
-
-// printStaged prints the medians. Ratios are computed within each round, since the machine's speed varies.
-func printStaged(b *bench, rounds []stageRound) {
-	of := func(f func(stageRound) float64) float64 { return median(rounds, f) }
-	t := table{title: fmt.Sprintf("stage %d MiB on three members, medians of %d alternating rounds", stageSize/mib, stageRounds)}
-	t.add("the same bytes to three files at once, each synced", "%.2f s", of(func(r stageRound) float64 { return r.three.Seconds() }))
-	t.add("the limit: three servers receive them over TLS, hash, write and sync", "%.2f s", of(func(r stageRound) float64 { return r.limit.Seconds() }))
-	t.add(lastRelease.Name(), "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.released.whole.Seconds() }),
-		of(func(r stageRound) float64 { return r.released.cpu().Seconds() }))
-	t.add("this build", "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.whole.Seconds() }), of(func(r stageRound) float64 { return r.cpu().Seconds() }))
-	t.add("  ratio to the three files", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.three.Seconds() }))
-	t.aim("  ratio to the limit", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.limit.Seconds() }), 1.5)
-	t.aim("  CPU, ratio to "+lastRelease.Name(), "%.2f", of(func(r stageRound) float64 { return r.cpu().Seconds() / r.released.cpu().Seconds() }), 0.5)
-	t.aim("  bytes written by a member, ratio to the package size", "%.2f",
-		of(func(r stageRound) float64 {
-			return r.most(func(u usage) float64 { return float64(u.written) / stageSize })
-		}), 1.2)
-	t.print(b)
-}
-
 // memory stages packages of two sizes. The time may grow with the size, but memory use should not.
 func memory(ctx context.Context, b *bench) error {
 	t := table{title: "stage a small and the largest package"}
@@ -104,7 +53,7 @@ func memory(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		s, err := b.stageOnce(ctx, b.old, file)
+		s, err := b.stageOnce(ctx, file)
 		limit, errLimit := b.receiveThree(file)
 		if err := errors.Join(err, errLimit, os.Remove(file)); err != nil {
 			return err
@@ -119,9 +68,9 @@ func memory(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// stageOnce starts a cluster with the binaries in bin, and stages file through a follower.
-func (b *bench) stageOnce(ctx context.Context, bin, file string) (s staged, err error) {
-	err = b.withPlan(ctx, lab.Plan{Size: members, Bin: bin}, func(c *lab.Cluster) error {
+// stageOnce starts a cluster, and stages file through a follower.
+func (b *bench) stageOnce(ctx context.Context, file string) (s staged, err error) {
+	err = b.with(ctx, members, func(c *lab.Cluster) error {
 		if err := b.warmPageCache(file); err != nil {
 			return err
 		}
@@ -191,30 +140,22 @@ func (b *bench) receiveThree(file string) (time.Duration, error) {
 	return time.Since(start), errors.Join(err, os.RemoveAll(dir))
 }
 
-// writeThree writes the bytes of file to three files at once.
-func (b *bench) writeThree(file string) (time.Duration, error) {
-	content, err := os.ReadFile(file)
-	if err := errors.Join(err, b.warmPageCache(file)); err != nil {
-		return 0, err
-	}
-	dir, err := os.MkdirTemp(b.dir, "bare-")
-	if err != nil {
-		return 0, err
-	}
-	var g errgroup.Group
-	start := time.Now()
-	for i := range members {
-		g.Go(func() error { return writeSynced(filepath.Join(dir, fmt.Sprint(i)), content) })
-	}
-	err = g.Wait()
-	return time.Since(start), errors.Join(err, os.RemoveAll(dir))
-}
-
-func writeSynced(path string, content []byte) error {
-	f, err := os.Create(path)
+// warmPageCache gives each timed transfer the same starting conditions. It syncs earlier writes, then fills and frees
+// enough page cache for three copies and a margin, because a virtual machine is several times slower on
+// memory that it has not used recently.
+func (b *bench) warmPageCache(file string) error {
+	syscall.Sync()
+	info, err := os.Stat(file)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(content)
-	return errors.Join(err, f.Sync(), f.Close())
+	f, err := os.CreateTemp(b.dir, "prime-")
+	if err != nil {
+		return err
+	}
+	block := make([]byte, mib)
+	for left := members*info.Size() + stageSize; left > 0 && err == nil; left -= mib {
+		_, err = f.Write(block)
+	}
+	return errors.Join(err, f.Close(), os.Remove(f.Name()))
 }

@@ -24,7 +24,6 @@ type burstResult struct {
 	rates []float64 // responses per second, for each round
 	took  []time.Duration
 	cpu   int64 // clock ticks of all processes
-	bytes int64 // written to disk by all processes
 }
 
 // fire opens the connections, sends for the given time, and adds the results to t.
@@ -40,7 +39,7 @@ func (v burst) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t *
 			return err
 		}
 	}
-	cpu, bytes, err := cpuAndWrites(v.processes)
+	cpu, err := totalTicks(v.processes)
 	if err != nil {
 		return err
 	}
@@ -62,14 +61,14 @@ func (v burst) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t *
 	if err != nil {
 		return err
 	}
-	cpuAfter, bytesAfter, err := cpuAndWrites(v.processes)
+	cpuAfter, err := totalTicks(v.processes)
 	answers := 0
 	for _, each := range took {
 		answers += len(each)
 		t.took = append(t.took, each...)
 	}
 	t.rates = append(t.rates, float64(answers)/all.Seconds())
-	t.cpu, t.bytes = t.cpu+cpuAfter-cpu, t.bytes+bytesAfter-bytes
+	t.cpu += cpuAfter - cpu
 	return err
 }
 
@@ -82,28 +81,21 @@ func (v burst) once(ctx context.Context, conn *lab.Conn, r lab.Request) (time.Du
 	return time.Since(start), err
 }
 
-// cpuAndWrites returns the CPU time of processes in clock ticks, and the bytes that they wrote to disk.
-func cpuAndWrites(processes []lab.Process) (cpu, bytes int64, err error) {
+// totalTicks returns the CPU time of processes in clock ticks.
+func totalTicks(processes []lab.Process) (sum int64, err error) {
 	for _, p := range processes {
 		ticks, err := p.CPU()
 		if err != nil {
-			return 0, 0, err
+			return 0, err
 		}
-		written, err := p.IO("write_bytes")
-		if err != nil {
-			return 0, 0, err
-		}
-		cpu, bytes = cpu+ticks, bytes+written
+		sum += ticks
 	}
-	return cpu, bytes, nil
+	return sum, nil
 }
 
 func (t *burstResult) rate() float64 { return median(t.rates, func(r float64) float64 { return r }) }
 
 func (t *burstResult) latency() float64 { return median(t.took, millis) }
-
-// written returns the KiB written to disk per response.
-func (t *burstResult) written() float64 { return float64(t.bytes) / 1024 / float64(len(t.took)) }
 
 // cost returns the CPU time per response in microseconds.
 func (t *burstResult) cost() float64 { return float64(t.cpu) * 10_000 / float64(len(t.took)) }

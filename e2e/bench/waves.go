@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 )
@@ -30,4 +31,34 @@ func waves(ctx context.Context, b *bench) error {
 		t.print(b)
 		return nil
 	})
+}
+
+// withService runs do on a cluster whose hosts have adopted version 1.0.0 of a service.
+func (b *bench) withService(ctx context.Context, s lab.ShellService, size int, do func(*lab.Cluster) error) error {
+	return b.withPlan(ctx, lab.Plan{Size: size, Voters: members, Prepare: lab.WithServices}, func(c *lab.Cluster) error {
+		if err := s.Adopt(ctx, c); err != nil {
+			return err
+		}
+		return do(c)
+	})
+}
+
+// timeTurns upgrades, and returns the time from the end of the checks to the end of the last turn.
+func timeTurns(ctx context.Context, c *lab.Cluster, file string, flags ...string) (time.Duration, error) {
+	if _, err := c.CLI(ctx, c.Members[0], append([]string{"system", "upgrade", file, "--probation", "0s", "--soak", "0"}, flags...)...); err != nil {
+		return 0, err
+	}
+	s, err := c.UpToDate(ctx, c.Members[0])
+	if err != nil {
+		return 0, err
+	}
+	rolling, err := timesOf(s.Transcript, "rolling")
+	if err != nil {
+		return 0, err
+	}
+	done, err := timesOf(s.Transcript, ": done")
+	if err != nil {
+		return 0, err
+	}
+	return done[len(done)-1].Sub(rolling[0]), nil
 }

@@ -14,6 +14,8 @@ const (
 	writeRounds = 20
 )
 
+const maxClients = 64
+
 // writeLoad is one number of clients, with its results on both sides.
 type writeLoad struct {
 	clients        int
@@ -110,3 +112,11 @@ func printWrites(b *bench, loads []*writeLoad) {
 	}
 	t.print(b)
 }
+
+func writing(auth string) func(client, n int) lab.Request {
+	return func(client, n int) lab.Request {
+		return lab.Text("POST", fmt.Sprintf("/api/v3/profiles/%s/params/count", trafficProfile(client)), auth, fmt.Sprint(n))
+	}
+}
+
+func trafficProfile(client int) string { return fmt.Sprintf("traffic-%d", client) }
