@@ -28,7 +28,10 @@ func procFile(pid int, name string) string { return "/proc/" + strconv.Itoa(pid)
 
 // usesOf returns, for each adopted path, its uses by all other processes. This process's ancestors, such as
 // the operator's shell, are allowed to have the path as their working directory or on their command line.
-func usesOf(places []place) map[string][]use {
+func usesOf(places []place) map[string][]use { return usesBy(proc.All(), places) }
+
+// usesBy is like usesOf for some processes.
+func usesBy(pids []int, places []place) map[string][]use {
 	inodes := map[inode]string{}
 	for _, p := range places {
 		for path, info := range p.files {
@@ -37,7 +40,7 @@ func usesOf(places []place) map[string][]use {
 	}
 	uses, callers := map[string][]use{}, ancestors()
 	ownMounts, _ := os.Readlink("/proc/self/ns/mnt")
-	for _, pid := range proc.All() {
+	for _, pid := range pids {
 		if pid == os.Getpid() {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -100,21 +101,22 @@ func (s Adoptee) writableDirectory(p place, working []use) (warnings []string) {
 
 // HasWorkingProcess reports whether a process works at or below the path real through a mount of its own, as with ProtectHome=
 // or ReadOnlyPaths=. If the directory were moved out of that mount, the process could no longer ask for its name or
-// its parent. Pinned also reports true if the check fails.
+// its parent. It also reports true if the check fails.
 func HasWorkingProcess(real string) bool {
 	p, err := Adoptee{}.place(real)
 	if err != nil {
 		return true
 	}
 	ownMounts, _ := os.Readlink("/proc/self/ns/mnt")
-	for _, u := range usesOf([]place{p})[real] {
-		mounts, _ := os.Readlink(procFile(u.PID, "ns/mnt")) // the process may have ended
+	var pinned []int // reading the files of all processes would take far longer
+	for _, pid := range proc.All() {
+		mounts, _ := os.Readlink(procFile(pid, "ns/mnt")) // the process may have ended
 		sandboxed := mounts != "" && mounts != ownMounts
-		if u.Kind == proc.Directory && sandboxed && !sameMount(procFile(u.PID, "cwd"), procFile(u.PID, "root")) {
-			return true
+		if sandboxed && !sameMount(procFile(pid, "cwd"), procFile(pid, "root")) {
+			pinned = append(pinned, pid)
 		}
 	}
-	return false
+	return slices.ContainsFunc(usesBy(pinned, []place{p})[real], func(u use) bool { return u.Kind == proc.Directory })
 }
 
 // sameMount reports whether two files are on one mount. Before Linux 5.8 that is unknown, which counts as false.
