@@ -21,16 +21,25 @@ const findings = `axe.run({resultTypes: ["violations"]}).then(({violations}) => 
 
 // Barriers returns the accessibility problems of the current view, for screen reader and keyboard users.
 func (p *Page) Barriers() ([]string, error) {
-	packed, err := gzip.NewReader(bytes.NewReader(axe))
-	if err != nil {
-		return nil, fmt.Errorf("unpack axe-core: %w", err)
-	}
-	script, err := io.ReadAll(packed)
-	if err != nil {
-		return nil, fmt.Errorf("unpack axe-core: %w", err)
-	}
-	if err := p.do(chromedp.Evaluate[chromedp.Void](string(script))); err != nil {
+	if err := p.loadAxe(); err != nil {
 		return nil, fmt.Errorf("load axe-core: %w", err)
 	}
 	return chromedp.Run(p.ctx, chromedp.Evaluate[[]string](findings, chromedp.EvalAwaitPromise))
+}
+
+// loadAxe loads axe-core, unless the page has it from an earlier check.
+func (p *Page) loadAxe() error {
+	loaded, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool](`"axe" in window`))
+	if err != nil || loaded {
+		return err
+	}
+	packed, err := gzip.NewReader(bytes.NewReader(axe))
+	if err != nil {
+		return err
+	}
+	script, err := io.ReadAll(packed)
+	if err != nil {
+		return err
+	}
+	return p.do(chromedp.Evaluate[chromedp.Void](string(script)))
 }

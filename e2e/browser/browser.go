@@ -15,9 +15,14 @@ type Browser struct {
 	close context.CancelFunc
 }
 
+// program is Debian's build of Chromium without windows and tabs, which cost more CPU than the pages do. The script
+// of that name in /usr/bin would leave the browser running when it is killed.
+const program = "/usr/lib/chromium/chromium-headless-shell"
+
 // Start starts a browser that ends with ctx. It accepts any certificate.
 func Start(ctx context.Context) (*Browser, error) {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU, chromedp.IgnoreCertErrors)
+	options := append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.IgnoreCertErrors)
 	ctx, stop := chromedp.NewExecAllocator(ctx, options...)
 	ctx, end := chromedp.NewContext(ctx)
 	b := &Browser{ctx: ctx, close: func() { end(); stop() }}

@@ -1,8 +1,12 @@
 package browser
 
 import (
+	"context"
+	"flag"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 )
@@ -12,7 +16,42 @@ const bad = `<!doctype html><title>A page</title><p>read me</p><img src="/pictur
 <button onclick="document.querySelector('p').textContent = 'clicked'">Press</button>
 <script>fetch("http://127.0.0.2:1/elsewhere").catch(() => {}); setTimeout(() => { throw new Error("broken") })</script>`
 
-// open shows a page in a browser of its own.
+// shared is the browser of all tests. Each page has a session of its own.
+var shared *Browser
+
+func TestMain(m *testing.M) {
+	var err error
+	if shared, err = Start(context.Background()); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	defer shared.Close()
+	m.Run()
+}
+
+// openSite shows a site until the test ends.
+func openSite(t *testing.T, url string, on Screen) *Page {
+	t.Helper()
+	p, err := shared.Open(url, on)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Close)
+	return p
+}
+
+// leavePicture saves a picture of the page, if the flag -artifacts is set.
+func leavePicture(t *testing.T, p *Page, name string) {
+	t.Helper()
+	if flag.Lookup("test.artifacts").Value.String() != "true" {
+		return
+	}
+	if err := p.Picture(t.ArtifactDir() + "/" + name + ".png"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// open shows a page.
 func open(t *testing.T, page string) *Page {
 	t.Helper()
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -20,16 +59,7 @@ func open(t *testing.T, page string) *Page {
 		w.Write([]byte(page))
 	}))
 	t.Cleanup(site.Close)
-	b, err := Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(b.Close)
-	p, err := b.Open(site.URL, Desk)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
+	return openSite(t, site.URL, Desk)
 }
 
 func TestPage_FindsDefects(t *testing.T) {

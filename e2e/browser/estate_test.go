@@ -116,17 +116,13 @@ func TestEstate_100Hosts(t *testing.T) {
 	}
 	writes := make(chan string, 10)
 	address := serve(t, answersOf(mockEstate()), writes)
-	b, err := Start(t.Context())
-	check(err)
-	defer b.Close()
 	for name, screen := range map[string]Screen{"desk": Desk, "phone": {Width: Phone.Width, Height: Phone.Height, Dark: true}} {
-		p, err := b.Open(address+"/", screen)
-		check(err)
+		p := openSite(t, address+"/", screen)
 		check(p.Type("user", "ann"))
 		check(p.Type("password", "secret"))
 		check(p.Click("Log in"))
 		check(p.Await("1 other open run"))
-		check(p.Picture(t.ArtifactDir() + "/now-" + name + ".png"))
+		leavePicture(t, p, "now-"+name)
 		check(p.Visit("Estate"))
 		for _, text := range []string{"100 hosts, 2 open runs", "20 of 25 groups", "etcd cluster <i>24", "leader host99", "env=prod 80",
 			"host7 has 192.0.2.100"} {
@@ -140,7 +136,7 @@ func TestEstate_100Hosts(t *testing.T) {
 			t.Errorf("the button sent %s", got)
 		}
 		check(p.Visit("Estate")) // waits until the dialog has closed
-		check(p.Picture(t.ArtifactDir() + "/estate-" + name + ".png"))
+		leavePicture(t, p, "estate-"+name)
 		got, err := p.Value(`[document.querySelectorAll(".bars li").length, ...document.body.innerText.match(/Give up host\w+/g)]`)
 		if want := `[100,"Give up host40"]`; got != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
@@ -170,19 +166,11 @@ func TestEstate_SharedAddress(t *testing.T) {
 		hosts[i].SharedAddresses = []model.SharedAddress{{Address: "192.0.2.100", Hosts: []string{"host6", "host7"}}}
 	}
 	answers["hosts"] = hosts
-	b, err := Start(t.Context())
-	check(err)
-	defer b.Close()
-	p, err := b.Open(serve(t, answers, nil)+"/", Desk)
-	check(err)
-	defer p.Close()
-	check(p.Type("user", "ann"))
-	check(p.Type("password", "secret"))
-	check(p.Click("Log in"))
+	p := newOperator(t, answers, Desk)
 	for view, text := range map[string]string{"Estate": "192.0.2.100 is on host6, host7 at once", "Hosts": "192.0.2.100 is on 2 hosts"} {
 		check(p.Visit(view))
 		check(p.Await(text))
-		check(p.Picture(t.ArtifactDir() + "/" + view + ".png"))
+		leavePicture(t, p.Page, view)
 		got, err := p.Value(`[...document.querySelectorAll("li.ill")].filter((li) => li.innerText.includes("192.0.2.100")).length`)
 		check(err)
 		if got != "2" {

@@ -1,7 +1,6 @@
 package browser
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,12 +19,7 @@ type operator struct {
 
 func newOperator(t *testing.T, answers map[string]any, screen Screen) operator {
 	o := operator{t: t, writes: make(chan string, 10)}
-	address := serve(t, answers, o.writes)
-	b, err := Start(t.Context())
-	o.check(err)
-	t.Cleanup(b.Close)
-	o.Page, err = b.Open(address+"/", screen)
-	o.check(err)
+	o.Page = openSite(t, serve(t, answers, o.writes)+"/", screen)
 	o.check(o.Type("user", "ann"))
 	o.check(o.Type("password", "secret"))
 	o.check(o.Click("Log in"))
@@ -45,9 +39,7 @@ func (o operator) sees(picture string, texts ...string) {
 	for _, text := range texts {
 		o.check(o.Await(text))
 	}
-	if flag.Lookup("test.artifacts").Value.String() == "true" {
-		o.check(o.Picture(o.t.ArtifactDir() + "/" + picture + ".png"))
-	}
+	leavePicture(o.t, o.Page, picture)
 	barriers, err := o.Barriers()
 	o.check(err)
 	overflow, err := o.Overflow()
