@@ -41,7 +41,7 @@ func TestRepeatedUpgrades_NoLeaks(t *testing.T) {
 	c := newCluster(t, nil)
 	var settled map[string]footprint
 	for i := range manyUpgrades {
-		b := lab.Build{Version: fmt.Sprintf("1.0.%d", i+1), Tags: "era"} // built from the code of the other test version
+		b := lab.Build{Version: fmt.Sprintf("1.0.%d", i+1), Tags: v110.Tags} // built from the code of the other test version
 		ctx := testContext(t)
 		m := followers(t, c)[i%2]
 		check(t, c.Staged(ctx, m, archive(t, b)))

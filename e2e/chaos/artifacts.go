@@ -14,12 +14,12 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// The old and new builds, with and without crash points.
+// The old build without and with crash points, and the new one. That one always has them, because each further set
+// of tags takes a minute to compile.
 var (
 	v100     = lab.Build{Version: "1.0.0"}
-	v110     = lab.Build{Version: "1.1.0", Tags: "era"}
 	crash100 = lab.Build{Version: "1.0.0", Tags: "fault"}
-	crash110 = lab.Build{Version: "1.1.0", Tags: "fault,era"}
+	v110     = lab.Build{Version: "1.1.0", Tags: "fault,era"}
 )
 
 // artifacts builds and caches binaries and packages for the runs.

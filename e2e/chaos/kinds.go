@@ -168,7 +168,7 @@ func drawRole(r *rand.Rand) memberRole {
 
 func drawCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	point, side, w := one(r, a.points), one(r, []string{"before", "after"}), drawRole(r)
-	s.old, s.next = crash100, crash110
+	s.old, s.next = crash100, v110
 	s.what = fmt.Sprintf("%s:%s, %s", point, side, w)
 	s.prepare = func(m *lab.Member) error {
 		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+crashMarker(m))
