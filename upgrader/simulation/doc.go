@@ -21,8 +21,8 @@
 //
 // In all of them, result_judge_test.go requires that the result of a try in the history never changes, except for its marks.
 // needs_judge_test.go requires that the screen, the param, the messages, the metrics, the dashboard and the history agree on
-// whether a run needs a person, and that a service which a run has left down needs one. It judges after every command. In the
-// sweeps, TestStress and TestYear it judges each change of a phase and every 93rd command, unless the flag -every-step is set.
+// whether a run needs a person, and that a service which a run has left down needs one. It judges each change of a phase and
+// a sample of the other commands. With the flag -every-step it judges all of them, as `make test-all` does in the stories.
 //
 // # Recorded decisions
 //

@@ -28,13 +28,16 @@ import (
 // This file requires that all places agree on whether a run needs a person, and that a service which a run has left
 // down needs one. Each place is read through the code that serves it.
 
-var everyStep = flag.Bool("every-step", false, "judge 'needs you' after every command in the long tests too")
+var everyStep = flag.Bool("every-step", false, "judge 'needs you' after every command")
 
-// longTests would take up to four times as long if every command were judged.
+// The distance between two judged commands without that flag, with which a test takes up to four times as long.
+const (
+	storyStride = 13
+	longStride  = 93
+)
+
+// longTests use longStride.
 var longTests = regexp.MustCompile(`^TestStress|^TestYear|_Sweep`)
-
-// longStride is the distance between two judged commands there.
-const longStride = 93
 
 // needsJudge is a member that only reads. Its caller holds the world's lock.
 type needsJudge struct {
@@ -52,9 +55,12 @@ type needsJudge struct {
 type answers map[string]bool
 
 func newNeedsJudge(t *testing.T, w *world) *needsJudge {
-	j := &needsJudge{w: w, stride: 1, queued: map[string]model.Notice{}}
+	j := &needsJudge{w: w, stride: storyStride, queued: map[string]model.Notice{}}
 	j.sender = notify.New(&node.Node{Records: j}, j, j)
-	if longTests.MatchString(t.Name()) && !*everyStep {
+	switch {
+	case *everyStep:
+		j.stride = 1
+	case longTests.MatchString(t.Name()):
 		j.stride = longStride
 	}
 	return j
