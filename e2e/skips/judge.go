@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // event is one line of test2json's output, see `go doc test2json`.
@@ -83,7 +84,7 @@ func (j *judge) failure(name string) string {
 	return failure
 }
 
-// slowSeconds is the duration from which the summary may name a test as slow.
+// slowSeconds is the duration from which a test gets a line of its own, and the summary may name it.
 const slowSeconds = 20
 
 func (j *judge) take(e event) {
@@ -128,19 +129,43 @@ func (j *judge) leaveOut(e event) bool {
 	return true
 }
 
-// end prints a test's output if show is set, and one line per package.
+// end prints a test's output if show is set, and one line for a package or a slow test.
 func (j *judge) end(e event, show bool) {
 	name := e.name() + e.ImportPath
+	output := strings.Join(j.output[name], "")
 	if show {
-		fmt.Fprint(j.w, strings.Join(j.output[name], ""))
+		fmt.Fprint(j.w, output)
 	}
 	delete(j.output, name)
 	if e.Test != "" && !strings.Contains(e.Test, "/") && e.Elapsed >= slowSeconds {
 		j.slow = append(j.slow, e)
+		fmt.Fprintf(j.w, "%-4s  %s  %.0fs\n", e.Action, e.name(), e.Elapsed)
 	}
 	if e.Test == "" && e.Package != "" && e.Action != "skip" {
-		fmt.Fprintf(j.w, "%-4s  %s  %.1fs\n", e.Action, e.Package, e.Elapsed)
+		j.endPackage(e, output)
 	}
+}
+
+// endPackage prints the line of a package, with its CPU time if that was measured in this run.
+func (j *judge) endPackage(e event, output string) {
+	line := fmt.Sprintf("%-4s  %s  %.1fs", e.Action, e.Package, e.Elapsed)
+	if cpu, measured := cpuTimeIn(output); measured {
+		line += fmt.Sprintf(", %.1fs of CPU", cpu.Seconds())
+	}
+	fmt.Fprintln(j.w, line)
+}
+
+// cpuLines matches what mk/run-unit-test prints. The second line has the user and system time of the test.
+var cpuLines = regexp.MustCompile(`CPU of the shell, and of the test: .*\n(\S+) (\S+)\n`)
+
+func cpuTimeIn(output string) (cpu time.Duration, measured bool) {
+	found := cpuLines.FindStringSubmatch(output)
+	if found == nil || strings.Contains(output, "\t(cached)") {
+		return 0, false
+	}
+	user, err1 := time.ParseDuration(found[1])
+	system, err2 := time.ParseDuration(found[2])
+	return user + system, err1 == nil && err2 == nil
 }
 
 // verdict returns an error that lists the group's failures. exit is the error of its command.

@@ -90,13 +90,29 @@ func TestRun_ShowsCPUTime(t *testing.T) {
 	}
 }
 
+func TestRun_ShowsCPUTimeOfPackages(t *testing.T) {
+	const times = `{"Action":"output","Package":"p","Output":"CPU of the shell, and of the test: 0m0.000000s 0m0.010000s\n"}
+{"Action":"output","Package":"p","Output":"1m2.500000s 0m3.000000s\n"}
+`
+	const cached = `{"Action":"output","Package":"p","Output":"ok  \tp\t(cached)\n"}
+`
+	for events, want := range map[string]string{times: "pass  p  7.0s, 65.5s of CPU\n", times + cached: "pass  p  7.0s\n"} {
+		var out strings.Builder
+		runOneGroup(passed+events+`{"Action":"pass","Package":"p","Elapsed":7}`, nil, &out)
+		if !strings.HasPrefix(out.String(), want) {
+			t.Errorf("got %q, want %q", out.String(), want)
+		}
+	}
+}
+
 func TestRun_ListsSlowestTests(t *testing.T) {
 	var out strings.Builder
 	runOneGroup(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
 {"Action":"pass","Package":"p","Test":"TestLong","Elapsed":30}
 {"Action":"pass","Package":"p","Test":"TestLonger","Elapsed":60}
 {"Action":"pass","Package":"p","Test":"TestLonger/part","Elapsed":59}`, nil, &out)
-	if want := "   60 s  p TestLonger\n   30 s  p TestLong\n"; !strings.HasPrefix(out.String(), want+"ok") {
+	const asTheyEnd = "pass  p TestLong  30s\npass  p TestLonger  60s\n"
+	if want := asTheyEnd + "   60 s  p TestLonger\n   30 s  p TestLong\n"; !strings.HasPrefix(out.String(), want+"ok") {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }
