@@ -15,19 +15,6 @@ import (
 // patientCLI keeps a busy machine from hiding hosts in a list, and shortens the probation.
 const patientCLI = "THESEUS_QUICK=false THESEUS_PROBATION=1s"
 
-// sudo runs a command in a login, and returns what the terminal has received. The exit code must be one of codes.
-func (l hostLab) sudo(h *lab.Host, command string, codes ...int) string {
-	l.t.Helper()
-	login := h.Login(testContext(l.t), "sudo "+patientCLI+" "+command)
-	raw, err := login.CombinedOutput()
-	out := lab.Screen(string(raw))
-	l.t.Logf("%s$ sudo %s\n%s", h.Name, command, out)
-	if !slices.Contains(codes, login.ProcessState.ExitCode()) {
-		l.t.Fatalf("the command ended with %v, want an exit code in %v", err, codes)
-	}
-	return out
-}
-
 // walkStep returns the blocks of one numbered step of a walk in the manual.
 func walkStep(t *testing.T, page, number string) []block {
 	t.Helper()

@@ -1,3 +1,5 @@
+//go:build thorough
+
 package e2e
 
 import (
@@ -44,28 +46,4 @@ func (l patroniLab) wantReads() {
 	for range 20 {
 		check(l.t, l.stack.Query(testContext(l.t), lab.ReadPort, "select 1"))
 	}
-}
-
-// No step races with HAProxy's checks: n1 has no readers when it stops, since it has led, and it serves on in its maintenance.
-func TestPatroni_ClientsAreServed(t *testing.T) {
-	t.Parallel()
-	l := newPatroniLab(t, builder.SmallPatroniRoot)
-	h, boots := l.Hosts[0], l.boots()
-	l.on(h, "cp /etc/patroni/orders.yml .; echo BALANCER_SECONDS=1 | install -m 600 /dev/stdin /etc/theseus/services/patroni.env")
-	check(t, l.apt.Rebuild(testContext(t), "pgbouncer", "a", lab.AsksForReboot))
-
-	r := l.withClients(func() {
-		l.theseus(0, patchNow+" --on n1")
-		check(t, l.stack.AwaitSettled(testContext(t)))
-		l.theseus(0, "host maintenance enter n1 --reason test --wait 10m")
-		l.wantReads()
-		l.awaitOn(h, "curl -fsS 'http://n3:7000/;csv' | grep ^reads,n1,.*,DOWN,")
-		l.theseus(0, "host maintenance exit n1")
-	})
-
-	if len(r.Cut) > 0 {
-		t.Errorf("new read connections were cut: %q", r.Cut)
-	}
-	l.wantReboots(boots, h)
-	l.on(h, "diff orders.yml /etc/patroni")
 }

@@ -1,7 +1,10 @@
+//go:build thorough
+
 package e2e
 
 import (
 	_ "embed"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,4 +61,17 @@ func wantNoWarning(t *testing.T, text string) {
 	if strings.Contains(strings.ToLower(text), "warning") {
 		t.Errorf("a healthy host has a warning: %s", text)
 	}
+}
+
+// sudo runs a command in a login, and returns what the terminal has received. The exit code must be one of codes.
+func (l hostLab) sudo(h *lab.Host, command string, codes ...int) string {
+	l.t.Helper()
+	login := h.Login(testContext(l.t), "sudo "+patientCLI+" "+command)
+	raw, err := login.CombinedOutput()
+	out := lab.Screen(string(raw))
+	l.t.Logf("%s$ sudo %s\n%s", h.Name, command, out)
+	if !slices.Contains(codes, login.ProcessState.ExitCode()) {
+		l.t.Fatalf("the command ended with %v, want an exit code in %v", err, codes)
+	}
+	return out
 }
