@@ -61,4 +61,4 @@ endif
 clean:
 	rm -rf .build
 
-include mk/release.mk mk/demo.mk mk/test.mk mk/tools.mk mk/programs.mk
+include mk/release.mk mk/demo.mk mk/test.mk mk/thorough.mk mk/tools.mk mk/programs.mk

@@ -1,7 +1,6 @@
 package theseus
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -16,11 +15,7 @@ func TestWorkflows_Runners(t *testing.T) {
 		t.Fatal("there are no workflows")
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range runner.FindAllStringSubmatch(string(text), -1) {
+		for _, m := range runner.FindAllStringSubmatch(readFile(t, file), -1) {
 			if m[1] < oldest {
 				t.Errorf("%s uses the runner %s, which GitHub retires", file, m[0])
 			}

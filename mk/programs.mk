@@ -4,12 +4,11 @@
 
 # Programs that the tests need, installed if missing: first those of make test, then the others.
 test-packages:
-	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap ssh=openssh-client \
-		chattr=e2fsprogs)
+	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd chattr=e2fsprogs)
 	@command -v prometheus >/dev/null || $(call extract,prometheus,usr/bin/prometheus)
 
 packages: test-packages
-	@$(call provide,minisign openssl chromium etcdctl=etcd-client redis-check-rdb=redis-tools \
+	@$(call provide,mmdebstrap ssh=openssh-client minisign openssl chromium-headless-shell etcdctl=etcd-client redis-check-rdb=redis-tools \
 		dnf createrepo_c=createrepo-c rpmbuild=rpm gpg=gnupg)
 	@test -e /usr/lib/python3/dist-packages/dnf-plugins/versionlock.py || $(call install,dnf-plugins-core)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)

@@ -1,37 +1,33 @@
 # The unit tests and the end-to-end tests, in groups.
 
-.PHONY: test test-rest test-all unit e2e quick unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes
-.PHONY: thorough-sweeps e2e-stories e2e-tests race thorough thorough-simulations thorough-trees thorough-power
-.PHONY: thorough-managers thorough-e2e
+.PHONY: test test-rest test-all quick unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes e2e-stories e2e-tests race
 
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
 # run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
 run-groups   = $(compile) ./e2e/skips && $(GO) run ./e2e/skips $(1) e2e/skips.txt
-plain-groups = unit-era,unit-sweeps,unit-crashes
+
+# These are compiled first, because go commands that run at the same time would each compile them.
+shared-packages = ./cmd/theseusd ./cmd/theseus ./e2e/lab
 
 # Without root nothing is installed, and the tests that need root or a missing program are left out.
+# With STRICT=1 the packages in `raced` run under the race detector instead, and the simulator judges every command.
 test: $(if $(root),,test-packages)
-	@umask 022; $(call run-groups,$(if $(root),-partial)) unit-plain e2e-stories unit-simulator
-	@echo "make test-all adds lint, the race detector, the sweeps, the tests of apt and dnf, and the other end-to-end tests"
+	@$(compile) $(shared-packages)
+	@umask 022; $(call run-groups,$(if $(root),-partial)) $(if $(STRICT),unit-race) unit-plain e2e-stories unit-simulator
+	@echo "make test-all adds the race detector, lint, the sweeps, the tests of apt and dnf, and the other end-to-end tests"
 
-# The members of the end-to-end tests would starve the tests under the race detector.
+# The second list only computes, and uses the CPUs while the end-to-end tests wait.
 test-rest: packages
-	@$(run-groups) unit-race,e2e-tests lint,$(plain-groups)
+	@$(run-groups) e2e-tests lint,unit-era,unit-sweeps,unit-crashes
 
 test-all:
-	@$(MAKE) --no-print-directory --keep-going -j1 test test-rest
-
-unit: packages
-	@$(run-groups) unit-race unit-plain,unit-simulator,$(plain-groups)
-
-e2e: packages
-	@$(run-groups) e2e-stories,e2e-tests
+	@$(MAKE) --no-print-directory --keep-going -j1 test test-rest STRICT=1
 
 # Compiling is the largest cost of a first run. It takes half the time without inlining, without debug
 # information and with fewer garbage collections. The packages that compute the most keep inlining.
 # Builds inside the tests inherit these flags; thorough, chaos and bench use those of a release.
 inlined = std golang.org/x/crypto/... github.com/klauspost/compress/...
-checks  = test test-rest unit e2e quick lint unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes e2e-stories e2e-tests
+checks  = test test-rest quick lint unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes e2e-stories e2e-tests
 checks += demo demo-hosts try # they compile for the tests too
 $(checks): export GOFLAGS += '-gcflags=all=-dwarf=false -l' $(inlined:%=-gcflags=%=-dwarf=false)
 $(checks): export GOGC = 400
@@ -43,6 +39,7 @@ endif
 
 # The default timeout of ten minutes is too short on a busy machine. lint and quick already run vet.
 limit := -timeout=60m -vet=off
+unit   = $(limit) -exec '$(CURDIR)/mk/run-unit-test'
 
 # Test results are cached, so unchanged packages are not tested again.
 quick:
@@ -57,89 +54,64 @@ names = $(apart) | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' | past
 only  = -run "^($$($(names)))$$" $$($(apart) | $(directories))
 directories = sed 's,/[^/]*$$,,' | sort -u
 
-# The race detector is five times slower, so it tests only those packages of the daemon whose code or
-# tests are concurrent, or have sweeps to leave out. The simulator would take as long as a third of them, and
-# upgrader/agent/wiring runs the same agents concurrently. `make race` covers all packages.
-concurrent = ^\s*go |\.Go\(|[/"]sync[/"]|\bchan\b|AfterFunc|synctest|httptest\.New.*Server|^//go:build .*!race
-single     = /(e2e|cmd/theseus|examples|internal/kv|model|staging/pack|host/recipe|store/fsm|upgrader/simulation)(/|$$)
-sources    = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
-tested     = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
-raced      = $(filter $(tested),$(shell grep -rlE $(sources) '$(concurrent)' . | $(directories) | grep -vE '$(single)'))
+sources = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
+tested  = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
+
+# The race detector takes two to five times the CPU. So unit-race has the packages that serve requests and replicate the
+# log, and make thorough has all others.
+raced = $(filter ./api% ./cluster% ./store ./store/blob ./store/boltfile ./store/logtail ./store/raftlog ./internal/graceful \
+	./upgrader ./upgrader/drive ./upgrader/jobs ./upgrader/stage ./host/helper,$(tested))
 
 # These packages only compute, and the race detector would slow them down the most.
 arithmetic = $(addprefix crypto/internal/fips140/,bigmod edwards25519/field mlkem) golang.org/x/crypto/argon2 compress/flate
 
-# GORACE keeps each child process from sleeping a second at exit. The packages that wait the most
-# start first, so that the others can use the CPUs meanwhile.
+# These packages start first, so that the others can use the CPUs while they wait.
+longest = ./upgrader/self/binary ./cluster ./upgrader/agent/wiring ./upgrader
+
+# GORACE keeps each child process from sleeping a second at exit.
+race-test = CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(unit) -p 4 -race $(arithmetic:%=-gcflags='%=-dwarf=false -race=false')
+
 unit-race:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race $(arithmetic:%=-gcflags='%=-dwarf=false -race=false') \
-		-skip '^TestReal' -json ./upgrader/self/binary ./cluster $(raced)
+	$(race-test) -json $(filter $(raced),$(longest)) $(raced)
 
 # The tests that unit-plain leaves to unit-sweeps, and their packages. TestReal* start apt or dnf thousands of times.
 slow      = ($(shell $(call names,!race))|TestReal.*)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/simulation
-long-simulations = ^(TestStress|TestYear|TestSimulation_Sweep)
+long-simulations = ^TestStress|^TestYear|_Sweep$$
 
-# TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it. The packages that wait the most start first.
+# TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it.
 unit-plain:
-	$(GO) test $(limit) -p 4 -skip '^($(slow)|TestCanary_RollbackTest)$$' \
-		-json ./upgrader/self/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
+	$(GO) test $(unit) -p 4 -skip '^($(slow)|TestCanary_RollbackTest)$$' \
+		-json $(filter-out $(simulator) $(if $(STRICT),$(raced)),$(longest) $(tested))
 
 unit-simulator:
-	$(GO) test $(limit) -skip '$(long-simulations)' -json $(simulator)
+	$(GO) test $(unit) -skip '$(long-simulations)' -json $(simulator) $(if $(STRICT),-every-step)
 
 unit-era:
-	$(GO) test $(limit) -tags fault,era -run Conversion -json ./store/fsm
+	$(GO) test $(unit) -tags fault,era -run Conversion -json ./store/fsm
 
 # RAPID_CHECKS is the number of random cases per property.
 unit-sweeps:
-	RAPID_CHECKS=25 $(GO) test $(limit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
-	$(GO) test $(limit) -run '$(long-simulations)' -json $(simulator)
+	RAPID_CHECKS=25 $(GO) test $(unit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
+	$(GO) test $(unit) -run '$(long-simulations)' -json $(simulator)
 
 unit-crashes:
-	$(GO) test $(limit) -tags fault -json $(call only,fault)
+	$(GO) test $(unit) -tags fault -json $(call only,fault)
 
-thorough-sweeps:
-	RAPID_CHECKS=500 $(GO) test $(limit) -tags fault -json $(call only,!race|fault)
-	$(GO) test $(limit) -count=2 -run TestApply_RandomBodiesNeverFault -json ./store/fsm
-
-# An upgrade of Theseus, an upgrade of a service, and patches of hosts.
-stories = ^(TestUpgrade_NoClientErrors|TestService_UpgradeRollbackRestart|TestHosts_PatchAndMaintain)$$
+# An upgrade of Theseus, and an upgrade of a service.
+stories = ^(TestUpgrade_NoClientErrors|TestService_UpgradeRollbackRestart)$$
 
 e2e-stories:
 	$(GO) test $(limit) -count=1 -run '$(stories)' -json ./e2e
 
-# Four tests at a time keep two cores busy. With more, members miss their deadlines on a slow machine.
+# The variants of the programs are compiled first, so that no cluster idles meanwhile. Four tests at a time keep two cores
+# busy. With more, members miss their deadlines on a slow machine.
 e2e-tests: packages
+	@$(compile) -tags fault ./cmd/theseusd ./cmd/theseus
+	@$(compile) -tags fault,era ./cmd/theseusd ./cmd/theseus
 	$(GO) test $(limit) -timeout=2h -count=1 -parallel=4 -skip '$(stories)' -json ./e2e/...
 
 # Not part of test-all. It includes the sweeps.
 race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test -timeout=6h -race -tags fault,sweep $$($(GO) list ./... | grep -v /e2e)
-
-# Not part of test-all: all end-to-end tests at full size, simulated rollouts of up to a thousand
-# members, and power cuts, which need /dev/fuse.
-thorough:
-	@$(run-groups) lint-workflows,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-managers,thorough-e2e
-
-thorough-simulations:
-	$(GO) test $(limit) -timeout=2h -tags thorough -run 'TestStress_(LargeCluster|RollbackAtManySizes)|_ThousandHosts' \
-		-json $(simulator) ./upgrader ./upgrader/rollout
-	$(GO) test $(limit) -run TestEstate_Sweep -json $(simulator) -estates 1000 -every-step
-	$(GO) test $(limit) -timeout=2h -run TestTeams_Sweep -json $(simulator) -teams 300
-	$(GO) test $(limit) -timeout=2h -run '$(long-simulations)|TestOutage_Sweep' -json $(simulator) -every-step
-	$(GO) test $(limit) -timeout=12h -run TestYear_Sweep -json $(simulator) -years 1000 -weeks 52
-
-thorough-trees:
-	$(GO) test $(limit) -tags thorough -run LargeTree -json ./staging/pack
-
-thorough-power:
-	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
-
-thorough-managers: packages machines
-	$(GO) test $(limit) -tags thorough -count=1 -run TestDebianArchive -json ./host/apt
-	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./host/installer
-
-thorough-e2e: packages machines
-	$(GO) test $(limit) -timeout=12h -tags thorough -count=1 -parallel=4 -json ./e2e/...

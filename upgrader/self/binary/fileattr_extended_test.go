@@ -1,13 +1,14 @@
 package binary
 
 import (
+	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
 )
 
 func TestApply_ReplacesXattrs(t *testing.T) {
-	dir := t.TempDir()
+	dir := newTestDirs(t, os.Geteuid()).bin // t.TempDir may be in memory, which has such attributes only from Linux 6.6 on
 	one, other := file(t, dir, "one", ""), file(t, dir, "other", "")
 	for path, name := range map[string]string{one: "user.inventory", other: "user.other"} {
 		if err := unix.Setxattr(path, name, []byte("42"), 0); err != nil {
