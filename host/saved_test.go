@@ -33,6 +33,7 @@ const (
 	sinceWithheld = 10
 	sinceNote     = 11
 	sinceOutages  = 12
+	sinceReturns  = 13 // also an attempt at a migration, and the records of backups and signers
 )
 
 // This build goes on with the files that each release has left on a host.
@@ -80,6 +81,10 @@ func checkSavedHost(h *fakehost.Host, level int, archive []byte) {
 	if level >= sinceOutages {
 		s.checkOutage()
 	}
+	if level >= sinceReturns {
+		s.checkAttempt()
+		s.checkReturns()
+	}
 	if level >= sincePatches {
 		s.checkMaintenance(level)
 		s.checkPatch(level)
@@ -109,6 +114,9 @@ func (s savedHost) checkListed(level int) {
 	}
 	if level >= sinceOutages {
 		want = append(want, `db "1.0.0" unit "db.service" paths [/opt/bin/db /opt/lib/db] kept "" trees [1.0.0 1.1.0] held`)
+	}
+	if level >= sinceReturns {
+		want = append(want, `shop "1.0.0" unit "shop.service" paths [/opt/bin/shop /opt/lib/shop] kept "1.2.0" trees [1.0.0 1.1.0 1.2.0]`)
 	}
 	want = append(want, `worker "1.1.0" unit "" paths [/opt/bin/worker /opt/lib/worker] kept "1.0.0" trees [1.0.0 1.1.0] switching`)
 	var got []string
@@ -162,6 +170,30 @@ func (s savedHost) checkOutage() {
 	s.Fails(err, "db is kept stopped")
 	s.succeeds(s.client.TakeStep(s.Context(), "db", s.images["db 1.1.0"], host.OutageOrder{Step: host.StepStart}))
 	s.wantRunning("db", "1.1.0")
+}
+
+// checkAttempt repeats the order of the saved attempt, which must give its result and run nothing.
+func (s savedHost) checkAttempt() {
+	end := hosttest.Must(s.client.Advance(s.Context(), "shop", s.images["shop 1.1.0"], savedAttempt))
+	if !end.Gone || end.Skipped || end.Failure != nil || !slices.Contains(end.Lines, "dropped") {
+		s.Errorf("the attempt has ended with %+v", end)
+	}
+	backups := hosttest.Must(deploy.ListBackups(records.Service{Name: "shop"}))
+	if len(backups) != 1 || backups[0].Reason != model.BackupForContract || backups[0].Version != "1.1.0" {
+		s.Errorf("backups: %+v", backups)
+	}
+}
+
+// checkReturns reverts the saved return, and returns to another kept release.
+func (s savedHost) checkReturns() {
+	s.wantRunning("shop", "1.0.0")
+	s.switchTo("shop", "1.2.0")
+	s.wantRunning("shop", "1.2.0")
+	s.succeeds(s.client.Return(s.Context(), "shop", s.images["shop 1.1.0"]))
+	s.wantRunning("shop", "1.1.0")
+
+	tree := hosttest.Must(records.Service{Name: "shop"}.Tree(s.images["shop 1.1.0"]))
+	fakehost.Equal(s.Host, tree.Signers, []string{hosttest.Must(staging.LoadKey(firstKey, "")).Public()})
 }
 
 func (s savedHost) checkMaintenance(level int) {

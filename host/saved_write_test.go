@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/host"
 	"github.com/theseusd/theseus/host/adopt"
+	"github.com/theseusd/theseus/host/attempt"
 	"github.com/theseusd/theseus/host/hosttest"
 	"github.com/theseusd/theseus/host/patch"
 	"github.com/theseusd/theseus/host/rootcall"
@@ -45,7 +46,8 @@ func newSavedHost(h *fakehost.Host) savedHost {
 		// The installation ends before the call does, so that no test has to wait for it.
 		"/usr/local/bin/systemd-run*=#!/bin/sh\nfor script; do :; done\ncd \"${script%/*}\" && sh \"$script\"\n")
 	h.Unit(hosttest.PatchUnit, fakehost.Inactive)
-	for _, name := range []string{"app", "cache", "db"} {
+	h.Unit(attempt.UnitOf("shop"), fakehost.Inactive)
+	for _, name := range []string{"app", "cache", "db", "shop"} {
 		startIdleUnit(h, name)
 	}
 	return savedHost{h, rootcall.Open(host.Config{Member: "n1"}), map[string]string{}}
@@ -120,6 +122,10 @@ backup: /opt/bin/NAME >"$THESEUS_BACKUP/dump"`
 stop: rm -f /run/NAME
 healthy: test -s /run/NAME
 running-version: cat /run/NAME`
+	}
+	if name == "shop" && version == "1.1.0" {
+		text += `
+migrations: [{name: drop, phase: contract, run: "echo dropped; touch /var/saved/dropped", check: "test -e /var/saved/dropped"}]`
 	}
 	text += `
 name: NAME
@@ -210,6 +216,7 @@ func (s savedHost) write() []byte {
 	s.writePatches()
 	s.writeMaintenance()
 	s.writeOutage()
+	s.writeReturned()
 
 	// The start command takes the archive, which so holds what a power cut in a switch would leave. It omits
 	// apt's caches and logs, and the empty files that reserve space for an undo.
@@ -279,4 +286,28 @@ func (s savedHost) writeOutage() {
 	s.Files(serviceFiles("", "db", "1.0.0")...)
 	s.adopt("db")
 	s.succeeds(s.client.TakeStep(s.Context(), "db", s.images["db 1.0.0"], host.OutageOrder{Step: host.StepStop, Services: []string{"db"}}))
+}
+
+// savedAttempt is the attempt at the migration of shop 1.1.0.
+var savedAttempt = host.AttemptOrder{ID: "saved", Migration: "drop", BackUp: true, Start: true}
+
+// writeReturned upgrades shop to 1.1.0 with a migration and then to 1.2.0, and returns it to 1.0.0.
+func (s savedHost) writeReturned() {
+	s.Files(serviceFiles("", "shop", "1.0.0")...)
+	s.adopt("shop")
+	s.switchTo("shop", "1.1.0")
+	s.migrate()
+	s.Check(s.stage("shop", "1.2.0", firstKey))
+	s.switchTo("shop", "1.2.0")
+	s.succeeds(s.client.Return(s.Context(), "shop", s.images["shop 1.0.0"]))
+}
+
+// migrate runs savedAttempt. The test's own process takes the place of the supervisor's unit.
+func (s savedHost) migrate() {
+	const launcher = "/usr/local/bin/systemd-run"
+	script := s.Read(launcher)
+	s.Files("/run/systemd/system/", launcher+"*=#!/bin/sh\n")
+	hosttest.Must(s.client.Advance(s.Context(), "shop", s.images["shop 1.1.0"], savedAttempt))
+	s.Check(attempt.Supervise(s.Context(), "/", "shop", savedAttempt.ID))
+	s.Files("-/run/systemd/system", launcher+"*="+script)
 }

@@ -23,6 +23,7 @@ var All = []Release{
 	{Commit: "0858b57895885b02779088971798937f9c905b30", Version: "1.5.0", Level: 10},
 	{Commit: "bf08dfe3ec87c950ec6b876a26fa696a62b3151c", Version: "1.6.0", Level: 11},
 	{Commit: "bd57ee1078154e2a8f1ff38751180c7381d222ae", Version: "1.7.0", Level: 12},
+	{Commit: "9a3edc3f6ef48852e5d200e6a42a28ba7d2f9066", Version: "1.8.0", Level: 13},
 }
 
 // Newest returns the release whose documented interfaces this build must keep. It has kept those of the earlier ones.

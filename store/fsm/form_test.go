@@ -52,6 +52,7 @@ func storedRecords() map[string]reflect.Type {
 		"run-line":         reflect.TypeFor[runLine](),
 		"run-updates":      reflect.TypeFor[runUpdates](),
 		"service-data":     reflect.TypeFor[model.ServiceData](),
+		"service-release":  reflect.TypeFor[model.ServiceRelease](),
 	}
 }
 

@@ -9,15 +9,6 @@ import (
 // promised are the package client, and the one that has the types in its signatures.
 var promised = []string{"client", "model"}
 
-// retired lists the names of model that release 1.7 has deprecated. The changelog names their successors.
-var retired = []string{"Staged", "Checking", "Rolling", "Verifying", "Migrating", "Reverting", "Finished", "Failed",
-	"Waiting", "Claimed", "Draining", "Leaving", "Probation", "Done", "Skipped", "Excluded", "Broken", "Returning", "Reverted",
-	"Options.Plain", "Options.Simple"}
-
-func isRetired(change string) bool {
-	return slices.ContainsFunc(retired, func(name string) bool { return change == "./model."+name+": removed" })
-}
-
 // packageOf finds the package in a change: "./model.Run: removed", "package MODULE/model: removed".
 var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module) + `/)([\w/]+)[.:]`)
 
@@ -32,7 +23,7 @@ func breaks(report string) (found []string) {
 		pkg := packageOf.FindStringSubmatch(change)
 		switch {
 		case pkg != nil && !slices.Contains(promised, pkg[1]):
-		case isRetired(change), onlyMoved(what), aside.MatchString(change):
+		case onlyMoved(what), aside.MatchString(change):
 		default:
 			found = append(found, change)
 		}

@@ -9,7 +9,6 @@ func TestBreakingChanges(t *testing.T) {
 	}{
 		{"./store/fsm.New: removed", false},
 		{"./client.New: removed", true},
-		{"./model.Staged: removed", false},
 		{"./model.PhaseStaged: removed", true},
 		{"package " + module + "/client: removed", true},
 		{"package " + module + "/upgrader/jobs: removed", false},

@@ -21,8 +21,8 @@ const root = "../../.."
 //go:embed testdata/moved.txt
 var moved string
 
-// retired has what the release needs only for members before it: a message, and two fields that its CLI reads.
-var retired = []string{"json upgrader/readiness.ReadyQuestion", "json cmd/theseus: note", "json cmd/theseus: ok"}
+// retired has the names that the release needs only for programs before it.
+var retired = []string{}
 
 func TestReleasedSurface(t *testing.T) {
 	current, err := Read(t.Context(), root, t.TempDir())
