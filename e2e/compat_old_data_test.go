@@ -18,7 +18,7 @@ import (
 )
 
 // afterReleases is this source with the version that follows the newest release.
-var afterReleases = lab.Build{Version: "1.8.0"}
+var afterReleases = lab.Build{Version: "1.9.0"}
 
 // wantConverted checks a saved cluster from before 1.7 that has started, and completes its upgrade as
 // docs/older-releases.md says.

@@ -57,5 +57,6 @@ func Features() []Feature {
 		{Name: "migration-record", What: "the record of the migrations that the data has had",
 			Needs: OpJobMigrate, Level: DataLevel},
 		{Name: "service-migrations", What: "migrations in the packages of services", Needs: OpAttemptConfirm},
+		{Name: "level-14", What: "the commands and records of release 1.9", Needs: OpClusterLevel, Level: 14},
 	}, nextFeatures()...)
 }

@@ -273,12 +273,14 @@ func TestGate_WholeHost(t *testing.T) {
 func TestFeatures_OffBelowTheirLevel(t *testing.T) {
 	for level, want := range map[int][]string{
 		8: {"whole-host", "cluster-identity", "proxy-order", "proofs", "steering", "observer-waves", "migration-record",
-			"service-migrations"},
+			"service-migrations", "level-14"},
 		9: {"cluster-identity", "proxy-order", "proofs", "steering", "observer-waves", "migration-record",
-			"service-migrations"},
+			"service-migrations", "level-14"},
 		10: {"proxy-order", "proofs", "steering", "observer-waves", "migration-record",
-			"service-migrations"},
-		11:    {"migration-record", "service-migrations"},
+			"service-migrations", "level-14"},
+		11:    {"migration-record", "service-migrations", "level-14"},
+		12:    {"service-migrations", "level-14"},
+		13:    {"level-14"},
 		Level: nil,
 	} {
 		for _, f := range Features() {

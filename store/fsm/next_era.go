@@ -10,7 +10,7 @@ import (
 )
 
 // Level is the highest protocol level that this build reads and writes.
-const Level = 14
+const Level = 15
 
 // OpEraMark is the extra command of builds with the era tag. In tests such builds simulate the next version:
 // they add one command and one record field, both refused until completion.
