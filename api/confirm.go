@@ -30,8 +30,7 @@ func (a *API) confirmed(next rest.Handler) rest.Handler {
 	}
 }
 
-// compareShown refuses a state that the records no longer have. The log judges it again, but a request may propose nothing,
-// and the log of an older protocol level cannot carry it.
+// compareShown refuses a state that the records no longer have. The log judges it again, but a request may propose nothing.
 func (a *API) compareShown(r *http.Request, shown confirm.State) error {
 	if !shown.Kind.OnRecord() {
 		return nil

@@ -24,7 +24,7 @@ func (n *Node) answerCalls() {
 		pathPropose:   n.answerPropose,
 		pathPacked:    n.answerPacked,
 		pathAwait:     decoded(json.Unmarshal, "read the index to wait for", n.answerAwait),
-		pathReadIndex: decoded(json.Unmarshal, "decode the read-index request", n.answerReadIndex),
+		pathReadIndex: n.answerReadIndex,
 
 		pathCertify: decoded(strictjson.Decode, "sign an API certificate", n.answerCertify),
 		pathChange:  decoded(strictjson.Decode, "change the API CA", n.answerChange),

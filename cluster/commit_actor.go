@@ -46,7 +46,7 @@ func (n *Node) withActor(ctx context.Context, command fsm.Command) (fsm.Command,
 	}
 	command = command.GivenBy(a, level)
 	if shown, bound := confirm.Pending(ctx); bound {
-		command = command.BoundTo(shown, level)
+		command = command.BoundTo(shown)
 	}
 	return command, nil
 }

@@ -53,7 +53,7 @@ func (n *Node) committedBy(ctx context.Context, leader string) (committed logPos
 	if leader == n.Self.ID {
 		return n.leaderReads.ask(ctx)
 	}
-	err = n.calls.Call(ctx, leader, pathReadIndex, readIndexRequest{Learns: true}, &committed)
+	err = n.calls.Call(ctx, leader, pathReadIndex, struct{}{}, &committed)
 	return committed, err
 }
 
@@ -63,12 +63,7 @@ type logPosition struct {
 	Term  uint64 `json:"term,omitempty"` // the entry's term
 }
 
-// readIndexRequest asks the leader for its commit index.
-type readIndexRequest struct {
-	Learns bool `json:"learns,omitempty"` // always true; without it, a leader of release 1.7 repeats its commit index
-}
-
-func (n *Node) answerReadIndex(ctx context.Context, peer string, _ readIndexRequest) (any, error) {
+func (n *Node) answerReadIndex(ctx context.Context, peer string, _ []byte) (any, error) {
 	committed, err := n.leaderReads.ask(ctx)
 	n.raft.Hurry(peer)
 	return committed, err

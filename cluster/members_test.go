@@ -415,7 +415,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 
 	err = h.add("n2").tryOpen(Config{Join: &pki.Invitation{URL: earlier.URL, Token: token}})
 
-	if err == nil || !strings.Contains(err.Error(), "the cluster is older than release 1.7") {
+	if err == nil || !strings.Contains(err.Error(), "the cluster is older than release 1.8") {
 		t.Errorf("got %v, want an error about the protocol level", err)
 	}
 	if n := len(through.node.Voters()); n != 1 {

@@ -20,7 +20,7 @@ import (
 // afterReleases is this source with the version that follows the newest release.
 var afterReleases = lab.Build{Version: "1.9.0"}
 
-// wantConverted checks a saved cluster from before 1.7 that has started, and completes its upgrade as
+// wantConverted checks a saved cluster from before 1.8 that has started, and completes its upgrade as
 // docs/older-releases.md says.
 func (s saved) wantConverted(t *testing.T, r released.Release) {
 	ctx, m, was := testContext(t), s.Members[0], s.facts.Status
@@ -132,7 +132,7 @@ func TestOldData_TrialRunRefuses(t *testing.T) {
 		var report binary.SelfCheckReport
 		check(t, json.Unmarshal([]byte(out), &report))
 		if r.Level < fsm.OldestLevel {
-			wantWords(t, strings.Join(report.Findings, "\n"), "complete an upgrade to 1.7 first, or stop all members")
+			wantWords(t, strings.Join(report.Findings, "\n"), "complete an upgrade to 1.8 first, or stop all members")
 		} else if len(report.Findings) > 0 {
 			t.Errorf("%s is refused: %q", r.Version, report.Findings)
 		}

@@ -13,7 +13,7 @@ import (
 
 const failsOn109 = "start: grep -qv 1.0.9 \"$THESEUS_ROOT/opt/shop/version\"\nstop: exit 0\nprobe-timeout: 5m\nhealthy: exit 0\n"
 
-// The newest release has one place for all upgrades. This build takes over what it finds there, and goes on beside it.
+// Release 1.7 has one place for all upgrades. This build takes over what it finds there, and goes on beside it.
 func TestRelease_OpenUpgradeOfService(t *testing.T) {
 	t.Parallel()
 	for state, c := range map[string]struct{ version, before, status, after, runs string }{
@@ -23,7 +23,7 @@ func TestRelease_OpenUpgradeOfService(t *testing.T) {
 	} {
 		t.Run(state, func(t *testing.T) {
 			t.Parallel()
-			old := binaries(t, buildOf(released.Newest(), v100.Version))
+			old := binaries(t, buildOf(release17, v100.Version))
 			cluster := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin, p.TrustedKey, p.Prepare = 1, old, "", lab.WithServices })
 			ctx := testContext(t)
 			upgrade := upgradeCommands{t, ctx, cluster}

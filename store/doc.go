@@ -10,7 +10,7 @@
 //	state/spool-<id>.db                      an upload that cannot be resumed
 //	state/partial-<name>.db                  a resumable upload
 //	staged-<upgrade>.db                      the records as of staging, for the trial run's replay
-//	before-upgrade-<id>/                     a copy of data from before release 1.7; see datadir.Keep
+//	before-upgrade-<id>/                     a copy of data from before release 1.8; see datadir.Keep
 //	recent.log, recent.log.1                 the latest log lines, one JSON object each; other text is the output of a crash
 //
 // raft.db retains up to 16 MiB of commands since staging. The staged records are renewed once the first

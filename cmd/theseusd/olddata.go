@@ -30,7 +30,7 @@ func (d *daemon) keepOldData(context.Context) error {
 	}
 	kept, err := datadir.Keep(d.conf.DataDir, r.Boot)
 	if err == nil {
-		d.log.Warn("this data is from a release before 1.7, and a copy is kept", "protocol-level", r.Level, "directory", kept)
+		d.log.Warn("this data is from a release before 1.8, and a copy is kept", "protocol-level", r.Level, "directory", kept)
 	}
 	return err
 }
@@ -42,7 +42,7 @@ func (d *daemon) raiseOldData(ctx context.Context) error {
 	renew := sync.OnceFunc(func() { d.node.RenewCertificates(ctx) })
 	return self.Raiser{Node: n, Waits: func(reason string) {
 		renew()
-		text := "its data is from a release before 1.7, and is not converted yet, because " + reason
+		text := "its data is from a release before 1.8, and is not converted yet, because " + reason
 		d.api.Awaits(text)
 		d.manager.Say("STATUS=" + text)
 		d.log.Warn("waiting to convert the data", "reason", reason, "limit", self.RaiseLimit)

@@ -30,7 +30,7 @@ func selfCheckCommand() *cobra.Command {
 	var t trial
 	c.Flags().StringArrayVar(&t.records, "records", nil, "copy of the member's records; may be repeated")
 	c.Flags().StringArrayVar(&t.commands, "commands", nil, "commands to apply to a copy; files are paired with --records starting from the last")
-	c.Flags().IntVar(&t.report, "report", binary.SelfCheckVersion, "version of the report that the caller reads")
+	c.Flags().Int("report", binary.SelfCheckVersion, "highest version of the report that the caller reads") // each caller passes it
 	c.RunE = func(c *cobra.Command, args []string) error { return t.run(c.OutOrStdout(), args) }
 	return c
 }
@@ -39,7 +39,6 @@ func selfCheckCommand() *cobra.Command {
 type trial struct {
 	records  []string
 	commands []string // files of commands to apply; they are paired with the last entries of records
-	report   int
 }
 
 // trialBallast is the GC ballast for a self-check, which allocates a few MiB and exits.
@@ -55,8 +54,7 @@ func (t trial) run(w io.Writer, args []string) error {
 		return err
 	})
 	var err error
-	// A caller of release 1.0 reads only version 3, which has the same fields. It must be able to show the refusal of its data.
-	r := binary.SelfCheckReport{V: min(t.report, binary.SelfCheckVersion), Version: version, Platform: platform()}
+	r := binary.SelfCheckReport{V: binary.SelfCheckVersion, Version: version, Platform: platform()}
 	if r.Capabilities, err = binary.EffectiveCapabilities(); err != nil {
 		return err
 	}

@@ -49,11 +49,3 @@ func canonicalRange(from string) string {
 		return match[:2] + canonicalPrerelease(match[2:])
 	})
 }
-
-// Reordered reports whether members below protocol level 13 order two versions otherwise. They take b3 for a patch
-// level, and compare rc10 with rc9 as text.
-func Reordered(a, b string) bool {
-	one, okA := splitVersion(a)
-	other, okB := splitVersion(b)
-	return okA && okB && one.compare(other) != Compare(a, b)
-}

@@ -160,7 +160,7 @@ func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 		act = fsm.Command{Op: a.Op, Body: a.Body}.GivenBy(a.Actor, level)
 	}
 	if shown, err := confirm.Parse(a.Confirmed); err == nil {
-		act = act.BoundTo(shown, level)
+		act = act.BoundTo(shown)
 	}
 	act.ID, act.At = c.ID, c.At
 	return act.Encode()

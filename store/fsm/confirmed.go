@@ -15,11 +15,11 @@ import (
 // This file derives the states that a confirmation is bound to. Apply compares them, so they are part of the protocol:
 // what they cover may change only with a protocol level.
 
-// BoundTo returns an audited command that is applied only while the records are in the state s. Other commands, and
-// all commands below WayBackLevel, are returned unchanged.
-func (c Command) BoundTo(s confirm.State, level int) Command {
+// BoundTo returns an audited command that is applied only while the records are in the state s. Other commands are
+// returned unchanged.
+func (c Command) BoundTo(s confirm.State) Command {
 	var a Audit
-	if c.Op != OpAudit || level < WayBackLevel || !s.Kind.OnRecord() || json.Unmarshal(c.Body, &a) != nil {
+	if c.Op != OpAudit || !s.Kind.OnRecord() || json.Unmarshal(c.Body, &a) != nil {
 		return c
 	}
 	a.Confirmed = s.String()

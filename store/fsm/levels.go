@@ -27,14 +27,14 @@ func Released(level int) error {
 
 // OldestLevel is the lowest protocol level at which this build serves, and of a member that it works with: that of the
 // release before. Older data is raised at the start; see self.Raiser.
-const OldestLevel = DataLevel
+const OldestLevel = WayBackLevel
 
 // Recent returns an error if a cluster or a member, which what names, is below OldestLevel.
 func Recent(what string, level int) error {
 	if level >= OldestLevel {
 		return nil
 	}
-	return model.Problemf(model.Refused, "%s is older than release 1.7: complete an upgrade to 1.7 first, "+
+	return model.Problemf(model.Refused, "%s is older than release 1.8: complete an upgrade to 1.8 first, "+
 		"or stop all members and then start this theseusd on each (docs/older-releases.md)", what)
 }
 
@@ -139,7 +139,7 @@ const ServingLevel = 11
 // DataLevel is the protocol level of release 1.7.
 const DataLevel = 12
 
-// WayBackLevel is the protocol level of release 1.8. The migrations of services need it.
+// WayBackLevel is the protocol level of release 1.8.
 const WayBackLevel = 13
 
 const typedStateLevel = 8

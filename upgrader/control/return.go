@@ -52,10 +52,6 @@ func (s *Service) tryReturn(ctx context.Context, name string, o StartRequest, q 
 	if err != nil {
 		return "", err
 	}
-	if p.Cluster.Level < fsm.WayBackLevel {
-		return "", model.Problemf(model.Conflict, "a return needs protocol level %d, and the cluster is at %d: "+
-			"first complete an upgrade of every member to this release", fsm.WayBackLevel, p.Cluster.Level)
-	}
 	open := openUpgrade(p, name)
 	isLive := open != nil && !service.Replaceable(open, p.Members, p.ServiceData)
 	if isLive && cameFrom(open, q.Version, o) {

@@ -82,10 +82,6 @@ func (s *Service) refuseRisks(ctx context.Context, p ledger.Picture, up *model.U
 	if !outage.Undoes(up.Outage) {
 		return nil
 	}
-	if p.Cluster.Level < fsm.WayBackLevel {
-		return model.Problemf(model.Conflict, "the undo needs protocol level %d, and the cluster is at %d: "+
-			"first complete an upgrade of every member to this release", fsm.WayBackLevel, p.Cluster.Level)
-	}
 	risks := outage.Risks(up, p.Members)
 	var started string
 	if !up.Outage.Active() && !slices.Contains(risks, model.IgnoreWrites) {

@@ -82,11 +82,8 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 // start proposes the start. accepted holds the findings that do not refuse it.
 func (s *Service) start(ctx context.Context, p ledger.Picture, up *model.Upgrade,
 	o model.Options, by string, accepted []model.Finding) error {
-	c := fsm.UpgradeStart{ID: up.ID, Options: o, Members: RowsFor(p, up, o),
+	c := fsm.UpgradeStart{ID: up.ID, Options: o, Members: RowsFor(p, up, o), By: by,
 		Note: FirstNote(p, up, o, by) + AcceptedFindings(by, accepted)}
-	if p.Cluster.Level >= fsm.WayBackLevel {
-		c.By = by
-	}
 	return s.Propose(ctx, fsm.OpUpgradeStart, c)
 }
 

@@ -113,7 +113,7 @@ func (d *Driver) See(p ledger.Picture, up *model.Upgrade) rollout.Observed {
 	v := d.currentView(p, up)
 	s := rollout.Observed{
 		Me: d.Self.ID, Boot: d.Self.Boot, Leading: v.leading, Voters: d.Cluster.Voters(),
-		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
+		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
 		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.JobOf(up), Maintenance: len(p.Maintenances) > 0,
 		Estate: p.Estate(), Yields: v.wait == rollout.Yielding, Absent: d.absences(), Owed: p.ServiceData.Owed,

@@ -48,5 +48,5 @@ func (p Picture) Estate() lease.Estate {
 		runs = p.RunsAndRelease()
 	}
 	return lease.Estate{Members: p.Members, Labels: p.Labels, Runs: runs, Maintenances: p.Maintenances, Restarting: p.Restarting,
-		Attempts: p.ServiceData.Attempts, Level11: true, Level12: true, Level13: p.Cluster.Level >= fsm.WayBackLevel}
+		Attempts: p.ServiceData.Attempts, Level11: true, Level12: true, Level13: true}
 }

@@ -23,7 +23,7 @@ func (p Picture) Yields(up *model.Upgrade, s rollout.Observed, now time.Time) st
 // AwaitedWork returns the work of another run that must end before a run makes its backup or takes its next turn, or "".
 func (p Picture) AwaitedWork(up *model.Upgrade, now time.Time) string {
 	e := p.Estate()
-	if !e.Level13 || up.Runs == 0 || up.Turn != nil || up.Outage.Active() {
+	if up.Runs == 0 || up.Turn != nil || up.Outage.Active() {
 		return ""
 	}
 	switch {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/lease"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -45,7 +44,7 @@ func (s *Service) checkBacking(ctx context.Context, p ledger.Picture, server mod
 	missing := source.Seen.Missing(series)
 	endsHold := source.Seen.Error != "" || len(missing) > 0
 	recent := !endsHold && s.surveys.age(source.Name) < maxAge
-	if recent || p.Cluster.Level < fsm.WayBackLevel {
+	if recent {
 		return known, nil
 	}
 	s.surveys.note(source.Name, time.Time{})

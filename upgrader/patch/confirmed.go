@@ -54,7 +54,7 @@ func (s *Service) bindToPlan(ctx context.Context, d control.Draft) error {
 	if planState(plan) != shown {
 		return shown.Changed()
 	}
-	if patch.Updates(d.Upgrade) && d.Cluster.Level >= fsm.WayBackLevel {
+	if patch.Updates(d.Upgrade) {
 		d.Upgrade.Archive.Confirmed = model.ConfirmedUpdatesOf(plan)
 	}
 	return nil

@@ -57,7 +57,7 @@ func TestBlackout_ConfirmedStateDecidesRace(t *testing.T) {
 		}
 		remove := func(shown model.Blackout) error {
 			given := fsm.New(fsm.OpBlackoutDelete, fsm.HoldRef{Name: "cut"}).GivenBy(model.Actor{By: "ann"}, fsm.WayBackLevel)
-			return c.records.Apply(given.BoundTo(fsm.BlackoutState(shown), fsm.WayBackLevel))
+			return c.records.Apply(given.BoundTo(fsm.BlackoutState(shown)))
 		}
 		shown := set("2099-01-01")
 		extended := set("2099-02-01")

@@ -52,7 +52,7 @@ func yields(p ledger.Picture, up *model.Upgrade) string {
 		return ""
 	}
 	why := p.Yields(up, rollout.Observed{Estate: p.Estate(), Voters: votersOf(p)}, time.Now())
-	if why == "" && up.Turn == nil && up.Wait.For == rollout.Yielding && p.Estate().Level13 && len(p.Runs) > 1 {
+	if why == "" && up.Turn == nil && up.Wait.For == rollout.Yielding && len(p.Runs) > 1 {
 		return up.Wait.Why // only the leader knows who is ahead in the line
 	}
 	return why

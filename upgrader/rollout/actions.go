@@ -203,10 +203,8 @@ func TurnBack(v Situation) Action {
 	if v.U.Rollback != "" {
 		c.Note += ", asked by " + v.U.Rollback
 	} else {
-		c.Note += ": " + v.failure()
-	}
-	if v.U.Rollback == "" && v.Level >= fsm.WayBackLevel {
 		c.Cause = v.failure()
+		c.Note += ": " + c.Cause
 	}
 	return Action{Op: fsm.OpRollbackBegin, Body: c}
 }

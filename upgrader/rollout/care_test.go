@@ -33,8 +33,6 @@ func (s Observed) withAnswers(ids ...string) Observed {
 	return s
 }
 
-func (s Observed) level(n int) Observed { s.Level = n; return s }
-
 func (s Observed) after(d time.Duration) Observed { s.Waited = d; return s }
 
 func (s Observed) onFloor(version, floor string) Observed {

@@ -44,7 +44,7 @@ func (f *fleet) apply(op fsm.Op, body any) {
 
 // observed returns the result of a member's survey.
 func (f *fleet) observed(me string) Observed {
-	s := Observed{Me: me, Leading: me == "leader", Open: true, Level: fsm.Level, Members: f.members, Armed: f.armed[me], Answered: map[string]bool{}}
+	s := Observed{Me: me, Leading: me == "leader", Open: true, Members: f.members, Armed: f.armed[me], Answered: map[string]bool{}}
 	for id := range f.members {
 		if !f.silent[id] {
 			s.Answered[id] = !f.stopped[id] && !f.sick[id]

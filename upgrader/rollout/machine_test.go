@@ -28,7 +28,7 @@ func exampleSituation(back bool) Situation {
 	u.Members[0].Host = &model.HostWork{}
 	s := observedBy("n1").onNew("n1", "n1-boot2")
 	s.Verdict = &model.Verdict{Upgrade: "u1", Attempt: 1, Reason: "died three times"}
-	s.Job, s.Level = &model.Job{Migration: &model.JobMigration{}}, fsm.Level
+	s.Job = &model.Job{Migration: &model.JobMigration{}}
 	return Look(u, s)
 }
 

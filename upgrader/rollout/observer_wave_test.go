@@ -13,7 +13,7 @@ import (
 func onProbationInWave() (*model.Upgrade, Observed) {
 	u := &model.Upgrade{ID: "u", Phase: model.PhaseRolling, Runs: 1, Options: model.Options{Deadline: time.Hour, Probation: time.Minute},
 		Archive: model.Archive{Version: "1.1.0", Images: map[string]string{"p": "new"}}}
-	s := Observed{Me: "leader", Leading: true, Open: true, Level: fsm.Level, Members: map[string]model.Member{}}
+	s := Observed{Me: "leader", Leading: true, Open: true, Members: map[string]model.Member{}}
 	var turns []model.Turn
 	for i, id := range hosts(1, 2, 3) {
 		u.Members = append(u.Members, model.Progress{ID: id, Step: model.StepProbation, Attempt: 1, Boot: "b"})

@@ -29,7 +29,7 @@ func with(edits ...edit) edit {
 }
 
 func sceneOf(edits ...edit) *scene {
-	c := &scene{sample.Rollout(), observedWithVersions("n1").leading().level(fsm.Level)}
+	c := &scene{sample.Rollout(), observedWithVersions("n1").leading()}
 	with(edits...)(c)
 	return c
 }

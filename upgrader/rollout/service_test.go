@@ -15,7 +15,7 @@ import (
 func kvUpgrade(rule model.RollbackRule, steps ...model.Step) (*model.Upgrade, Observed) {
 	u := &model.Upgrade{ID: "u", From: "1.0.0", Phase: model.PhaseRolling, Runs: 1, Pass: "kv", Options: model.Options{Deadline: time.Hour},
 		Archive: model.Archive{Service: "kv", Version: "1.1.0", Services: []model.ServiceBuild{{Name: "kv", Version: "1.1.0", Image: "new", Rollback: rule}}}}
-	s := Observed{Me: "n1", Leading: true, Open: true, Level: fsm.Level, Members: map[string]model.Member{}, Answered: map[string]bool{}}
+	s := Observed{Me: "n1", Leading: true, Open: true, Members: map[string]model.Member{}, Answered: map[string]bool{}}
 	for i, id := range []string{"n1", "n2", "n3"} {
 		in := model.Instance{Service: "kv", Version: "1.0.0", Image: "old", Healthy: true}
 		if steps[i] == model.StepDone || steps[i] == model.StepReverting {

@@ -25,7 +25,6 @@ type Observed struct {
 
 	Version string        // of the running binary
 	Gate    string        // the cluster version
-	Level   int           // the cluster's protocol level
 	Floor   string        // the minimum leader version
 	Waited  time.Duration // duration of the current wait, summed over all leaders
 	Soaked  time.Duration // elapsed soak time, summed likewise

@@ -18,7 +18,7 @@ func webUpgrade(hosts, done int, maxUnavailable string) (*model.Upgrade, Observe
 	u := &model.Upgrade{ID: "u", From: "1.0.0", Phase: model.PhaseRolling, Runs: 1, Pass: "web", Options: model.Options{Deadline: time.Hour},
 		Archive: model.Archive{Digest: "d", Service: "web", Version: "1.0.1",
 			Services: []model.ServiceBuild{{Name: "web", Version: "1.0.1", Image: "new", MaxUnavailable: maxUnavailable}}}}
-	s := Observed{Me: host(1), Leading: true, Open: true, Level: fsm.Level, Members: map[string]model.Member{}, Answered: map[string]bool{}}
+	s := Observed{Me: host(1), Leading: true, Open: true, Members: map[string]model.Member{}, Answered: map[string]bool{}}
 	for i := range hosts {
 		row := model.Progress{ID: host(i + 1), Service: "web", Step: model.StepWaiting, From: "1.0.0", Image: "old", Checked: 1}
 		in := model.Instance{Service: "web", Version: "1.0.0", Image: "old", Healthy: true}

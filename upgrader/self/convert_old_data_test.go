@@ -33,7 +33,7 @@ func newOldCluster(t *testing.T, level int) *oldCluster {
 	c.commit(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
 	for id, m := range sample.Members() {
 		if id != "n1" {
-			m.Version, m.Image = "1.8.0", "sha256:this"
+			m.Version, m.Image = "1.9.0", "sha256:this"
 		}
 		c.commit(fsm.OpMemberReport, fsm.MemberReport{Member: m})
 	}
@@ -75,15 +75,15 @@ func (c *oldCluster) stage(up *model.Upgrade) {
 }
 
 func (c *oldCluster) raise() error {
-	self := model.Member{ID: "n1", Version: "1.8.0", Image: "sha256:this"}
+	self := model.Member{ID: "n1", Version: "1.9.0", Image: "sha256:this"}
 	return Raiser{Node: &node.Node{Self: self, Records: c, Cluster: c}, Waits: func(string) {}}.Raise(c.t.Context())
 }
 
 func TestRaise_ChangesNothingWithoutEveryMember(t *testing.T) {
 	for want, change := range map[string]func(map[string]int){
-		"the running member n3 is older than release 1.7: complete an upgrade to 1.7 first": func(l map[string]int) { l["n3"] = fsm.OldestLevel - 1 },
-		"within 10m0s, because theseusd 1.8.0 must be started on n3":                        func(l map[string]int) { delete(l, "n3") },
-		"within 10m0s, because theseusd 1.8.0 must be started on n2":                        func(l map[string]int) { l["n2"] = fsm.OldestLevel },
+		"the running member n3 is older than release 1.8: complete an upgrade to 1.8 first": func(l map[string]int) { l["n3"] = fsm.OldestLevel - 1 },
+		"within 10m0s, because theseusd 1.9.0 must be started on n3":                        func(l map[string]int) { delete(l, "n3") },
+		"within 10m0s, because theseusd 1.9.0 must be started on n2":                        func(l map[string]int) { l["n2"] = fsm.OldestLevel },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newOldCluster(t, fsm.OldestLevel-1)

@@ -76,7 +76,7 @@ func (s *standstill) update(ctx context.Context, p ledger.Picture, suspects []su
 		return nil
 	}
 	standing := slices.ContainsFunc(suspects, s.covers)
-	if err := s.count(ctx, p, standing); err != nil || standing {
+	if err := s.count(ctx, standing); err != nil || standing {
 		return err
 	}
 	s.counted = time.Time{}
@@ -88,16 +88,13 @@ func (s *standstill) update(ctx context.Context, p ledger.Picture, suspects []su
 }
 
 // count adds the time since the last round, and records the sum. That keeps the soak's clock from running.
-func (s *standstill) count(ctx context.Context, p ledger.Picture, standing bool) error {
+func (s *standstill) count(ctx context.Context, standing bool) error {
 	if s.sum >= s.limit {
 		return nil
 	}
 	now := time.Now()
 	s.sum += now.Sub(s.counted)
 	s.counted = now
-	if p.Cluster.Level < fsm.WayBackLevel {
-		return nil
-	}
 	c := fsm.UpgradeSoak{ID: s.up.ID, Run: s.up.Runs, Stood: s.sum, Standing: standing}
 	return ledger.IgnoreConflict(s.Propose(ctx, fsm.OpUpgradeSoak, c))
 }

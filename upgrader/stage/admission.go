@@ -2,14 +2,10 @@ package stage
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/manifest"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/blob"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/node"
 )
@@ -85,31 +81,8 @@ func withFacts(a model.Archive, facts staging.Facts) model.Archive {
 
 // checkCompatible refuses a package that the members may not be upgraded to.
 func checkCompatible(p ledger.Picture, a model.Archive) error {
-	if a.OfServices() && len(a.Migrations) > 0 && p.Cluster.Level < fsm.WayBackLevel {
-		return model.Problemf(model.Refused, "the package of %s has migrations, which this cluster's protocol "+
-			"level %d does not support: first complete an upgrade of theseusd to this release",
-			a.Title(), p.Cluster.Level)
-	}
 	if reasons := Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
-	}
-	return checkOrderKnown(p, a)
-}
-
-// checkOrderKnown refuses a step between two versions of a service that the members of the cluster's protocol level
-// would take for a step back.
-func checkOrderKnown(p ledger.Picture, a model.Archive) error {
-	if p.Cluster.Level >= fsm.WayBackLevel {
-		return nil
-	}
-	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
-		for _, in := range p.Members[id].Services {
-			if b := a.Build(in.Service); b != nil && manifest.Reordered(b.Version, in.Version) {
-				return model.Problemf(model.Refused, "this cluster's protocol level %d does not know that "+
-					"%s %s may follow %s: first complete an upgrade of theseusd to this release",
-					p.Cluster.Level, b.Name, b.Version, in.Version)
-			}
-		}
 	}
 	return nil
 }

@@ -12,20 +12,17 @@ import (
 func TestCheckCompatible_Prereleases(t *testing.T) {
 	for _, c := range []struct {
 		running, next string
-		level         int
 		refusal       string
 	}{
-		{"2.0.0b3", "2.0.0", 13, ""},
-		{"2.0.0b3", "2.0.0", 12, "protocol level 12 does not know that app 2.0.0 may follow 2.0.0b3"},
-		{"2.0.0b3", "2.0.1", 12, ""},
-		{"2.0.0-rc9", "2.0.0-rc10", 13, ""},
-		{"5.0", "5.0a1", 13, "5.0a1 is lower than 5.0"},
-		{"5.0", "5.0a1", 12, "5.0a1 is lower than 5.0"},
+		{"2.0.0b3", "2.0.0", ""},
+		{"2.0.0b3", "2.0.1", ""},
+		{"2.0.0-rc9", "2.0.0-rc10", ""},
+		{"5.0", "5.0a1", "5.0a1 is lower than 5.0"},
 	} {
 		a := model.Archive{Service: "app", Version: c.next,
 			Services: []model.ServiceBuild{{Name: "app", Version: c.next, Image: "new"}}}
 		members := map[string]model.Member{"1": {Services: []model.Instance{{Service: "app", Version: c.running}}}}
-		err := checkCompatible(ledger.Picture{Cluster: model.Cluster{Level: c.level}, Members: members}, a)
+		err := checkCompatible(ledger.Picture{Members: members}, a)
 		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%+v: %v", c, err)
 		}

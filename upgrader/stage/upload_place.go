@@ -28,9 +28,6 @@ const (
 
 // hasSeveralPlaces reports whether the place of a package depends on its name.
 func hasSeveralPlaces(p ledger.Picture) bool {
-	if p.Cluster.Level < fsm.WayBackLevel {
-		return false
-	}
 	for _, m := range p.Members {
 		if slices.ContainsFunc(m.Services, func(in model.Instance) bool { return !in.Registered }) {
 			return true

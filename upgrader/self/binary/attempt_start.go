@@ -11,14 +11,14 @@ const (
 type trialRecord struct {
 	V     int           `json:"v"`
 	Image string        `json:"image"`
-	Beats bool          `json:"beats"` // always true; the watcher of 1.7 expects heartbeats only then
+	Beats bool          `json:"beats,omitempty"` // unused; release 1.8 writes it, and the reader is strict
 	Took  time.Duration `json:"took"`
 }
 
 // Tried records a trial run of a candidate binary. If the same binary is tried several times, the
 // record keeps the longest duration.
 func (r Attempts) Tried(report SelfCheckReport) error {
-	t := trialRecord{V: SidecarVersion, Image: report.Image, Beats: true, Took: report.Took}
+	t := trialRecord{V: SidecarVersion, Image: report.Image, Took: report.Took}
 	var before trialRecord
 	if found, err := r.files.Read("tried", &before); err == nil && found && before.Image == t.Image {
 		t.Took = max(t.Took, before.Took)
