@@ -45,12 +45,10 @@ func TestRemote_Errors(t *testing.T) {
 		kind model.Kind
 		want string
 	}
-	old := &rootcall.Response{Level: 7, Error: "cause"}
 	fakehost.Each(t, map[string]testCase{
-		"no answer":              {rootcall.OpStop, nil, model.Unavailable, "did not answer"},
-		"problem":                {rootcall.OpStop, &rootcall.Response{Level: rootcall.HelperLevel, Error: "busy", Kind: model.Conflict}, model.Conflict, "busy"},
-		"1.7, its operation":     {rootcall.OpSwitch, old, "", "the root helper: cause"},
-		"1.7, a later operation": {rootcall.OpDeleteBackups, old, model.Refused, "older than theseusd"},
+		"no answer":   {rootcall.OpStop, nil, model.Unavailable, "did not answer"},
+		"problem":     {rootcall.OpStop, &rootcall.Response{Level: rootcall.HelperLevel, Error: "busy", Kind: model.Conflict}, model.Conflict, "busy"},
+		"other error": {rootcall.OpSwitch, &rootcall.Response{Level: rootcall.HelperLevel, Error: "cause"}, "", "the root helper: cause"},
 	}, func(h *fakehost.Host, c testCase) {
 		fakeHelper(h, func(_ rootcall.Request, _ io.Reader, out *json.Encoder) {
 			if c.a != nil {
@@ -65,8 +63,6 @@ func TestRemote_Errors(t *testing.T) {
 				_, err = r.Stop(h.Context(), "app")
 			case rootcall.OpSwitch:
 				_, err = r.Switch(h.Context(), "app", hosttest.NewImage)
-			case rootcall.OpDeleteBackups:
-				err = r.DeleteBackups(h.Context(), "app", []string{"a"})
 			}
 		})
 		h.Fails(err, c.want)
@@ -110,26 +106,6 @@ func TestRouter_UsesHelperWithoutRoot(t *testing.T) {
 	})
 }
 
-// The helper of release 1.7 reads the manifest of a package that is being staged, and may not know a field.
-func TestRemote_OldHelperRefusesField(t *testing.T) {
-	fakehost.Run(t, func(h *fakehost.Host) {
-		hosttest.FakeAdoption(h)
-		key := hosttest.NewKey(h.T)
-		hosttest.EditJSON(h, hosttest.FakeApp.File(records.AdoptionFile), func(a *records.Adoption) { a.Keys = []string{key.Public()} })
-		pkg := strings.NewReader(h.Read(fixture{T: h.T, key: key}.build("1.0.2")))
-		const refusal = `manifest.yaml, line 9, field "later": there is no such field: use one of name, version`
-		fakeHelper(h, func(_ rootcall.Request, _ io.Reader, out *json.Encoder) {
-			out.Encode(rootcall.Response{Level: 7, Kind: model.Refused, Error: refusal})
-		})
-		h.AsNobody(func() {
-			err := rootcall.Open(host.Config{}).Install(h.Context(), pkg, pkg.Size(), nil)
-			h.Fails(err, `the root helper is older than theseusd, and cannot read the manifest's field "later": `+
-				host.UpdateHelper)
-			fakehost.Equal(h, model.KindOf(err), model.Refused)
-		})
-	})
-}
-
 // strictHelper plays a helper that reads its requests as an R, and refuses other fields. It counts those that it executes.
 func strictHelper[R any](h *fakehost.Host, level int) *atomic.Int32 {
 	var executed atomic.Int32
@@ -170,6 +146,11 @@ type request17 struct {
 	} `json:"attempt"`
 }
 
+type request18 struct {
+	request17
+	Backups []string `json:"backups"`
+}
+
 func TestRemote_OldestHelper(t *testing.T) {
 	type testCase struct {
 		start    func(*fakehost.Host, int) *atomic.Int32
@@ -177,11 +158,12 @@ func TestRemote_OldestHelper(t *testing.T) {
 		refusal  string
 		executed int32
 	}
-	const refusal = "the root helper is older than release 1.7: " + host.UpdateHelper
+	const refusal = "the root helper is older than release 1.8: " + host.UpdateHelper
 	fakehost.Each(t, map[string]testCase{
 		"1.2": {strictHelper[request16], 0, refusal, 0},
 		"1.6": {strictHelper[request16], 6, refusal, 0},
-		"1.7": {strictHelper[request17], 7, "", 2},
+		"1.7": {strictHelper[request17], 7, refusal, 0},
+		"1.8": {strictHelper[request18], 8, "", 2},
 	}, func(h *fakehost.Host, c testCase) {
 		hosttest.FakeAdoption(h)
 		executed := c.start(h, c.level)

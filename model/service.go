@@ -126,7 +126,7 @@ type Instance struct {
 	FormerCluster string `json:"former-cluster,omitempty" level:"9"`
 
 	// Records have these fields from protocol level 10 on.
-	ClusterFrom ClusterSource `json:"cluster-from,omitempty" level:"10"` // "" with a root helper of 1.4
+	ClusterFrom ClusterSource `json:"cluster-from,omitempty" level:"10"`
 	// ClusterID is the cluster command's last answer, while Cluster is from the env file.
 	ClusterID string `json:"cluster-id,omitempty" level:"10"`
 	// Program is the manifest's recipe, if that knows clusters.

@@ -6,8 +6,7 @@ import (
 	"github.com/theseusd/theseus/model/manifest"
 )
 
-// StopLaterKey is set in the environment of a drain that will run once more, as the first step of the stop. Root helpers
-// before release 1.6 run a drain only once, and do not set it.
+// StopLaterKey is set in the environment of a drain that will run once more, as the first step of the stop.
 const StopLaterKey = "THESEUS_STOP_LATER"
 
 // DrainLimits is a command of a recipe that steers a balancer. It prints a warning if the drain cannot do that on this host.

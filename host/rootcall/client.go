@@ -135,10 +135,8 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		return a, ctx.Err()
 	case err != nil:
 		return a, model.Problemf(model.Unavailable, "the root helper did not answer (%v): see `journalctl -u theseus-service-helper`", err)
-	case a.Level < oldestLevel: // see Request.Attempt
-		return Response{}, host.Refused("the root helper is older than release 1.7: %s", host.UpdateHelper)
-	case a.Error != "" && a.Level < wayBackLevel && slices.Contains([]Operation{OpAttempt, OpOutage, OpReturn, OpDeleteBackups}, q.Operation):
-		return a, host.Refused("the root helper is older than theseusd: %s", host.UpdateHelper)
+	case a.Level < oldestLevel: // see Request.Backups
+		return Response{}, host.Refused("the root helper is older than release 1.8: %s", host.UpdateHelper)
 	case a.Kind != "":
 		return a, model.Problemf(a.Kind, "%s", a.Error)
 	case a.Error != "":

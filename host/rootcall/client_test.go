@@ -88,19 +88,3 @@ func TestDrift_HelperDiesOnce(t *testing.T) {
 		})
 	})
 }
-
-func TestInspect_OldHelperKnowsNoReturn(t *testing.T) {
-	fakehost.Run(t, func(h *fakehost.Host) {
-		hosttest.FakeAdoption(h)
-		hosttest.PutJSON(h, hosttest.FakeApp.File(records.StateFile), records.State{Superseded: []string{hosttest.NewImage}})
-		h.Files("/run/")
-		l := hosttest.Must(net.Listen("unix", host.HelperSocket))
-		defer l.Close()
-		h.Check(os.Chmod(host.HelperSocket, 0o666))
-		go answerAll(l, Response{Level: oldestLevel, Kind: model.Refused, Error: "1.0.0 is lower than 1.0.1"})
-		h.AsNobody(func() {
-			_, err := Open(host.Config{}).Inspect(h.Context(), hosttest.FakeApp.Name, hosttest.NewImage)
-			h.Fails(err, "knows no return")
-		})
-	})
-}

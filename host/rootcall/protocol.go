@@ -24,14 +24,10 @@ const Protocol = 1
 
 // HelperLevel counts the extensions of Protocol. A helper refuses unknown fields in a request, so an
 // extension may only add operations, with their own request fields, and response fields.
-// Level 8 observes the stop of an outage, and runs a migration at the service's own paths. Migrations need it.
-// It also adds delete-backups.
-const HelperLevel = wayBackLevel
+const HelperLevel = 8
 
-const (
-	oldestLevel  = 7 // of release 1.7; theseusd works with no helper below it
-	wayBackLevel = 8
-)
+// oldestLevel is the HelperLevel of release 1.8. theseusd works with no helper below it.
+const oldestLevel = 8
 
 // Operation names a method of Host or System.
 type Operation string
@@ -137,10 +133,12 @@ type Request struct {
 	Checks manifest.CheckSelection `json:"checks,omitzero"`
 	Note   []byte                  `json:"note,omitempty"`
 
-	// Attempt is sent even if it is empty. A helper below oldestLevel does not know the field, and so executes nothing.
-	Attempt host.AttemptOrder `json:"attempt"`
+	Attempt host.AttemptOrder `json:"attempt,omitzero"`
 	Outage  host.OutageOrder  `json:"outage,omitzero"`
-	Backups []string          `json:"backups,omitempty"` // names
+
+	// Backups holds names. It is sent even if it is empty: a helper below oldestLevel does not know the field, and so
+	// executes nothing.
+	Backups []string `json:"backups"`
 }
 
 // Response is the helper's answer.
@@ -152,7 +150,6 @@ type Response struct {
 
 	Inspection host.Inspection  `json:"inspection,omitzero"`
 	Excerpt    model.LogExcerpt `json:"excerpt,omitzero"`
-	Log        string           `json:"log,omitempty"` // in place of Excerpt, from a helper before release 1.8
 	Drift      []string         `json:"drift,omitempty"`
 	Probe      host.Probe       `json:"probe,omitzero"`
 	Result     host.Result      `json:"result,omitzero"`

@@ -1,7 +1,6 @@
 package rootcall
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/host/records"
 	"github.com/theseusd/theseus/internal/lists"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/manifest"
 )
 
@@ -67,10 +65,7 @@ func (c Client) Install(ctx context.Context, pkg io.ReaderAt, size int64, keyLis
 	q := Request{Operation: OpInstall, Proof: o.Proof, Lists: keyLists, Size: size, Limit: 2 * records.InstallWait}
 	q.Services = lists.Without(o.Services, func(name string) bool { return !c.needsHelper(name) })
 	if len(q.Services) > 0 {
-		a, err := againIfLost(func() (Response, error) { return c.call(ctx, q, io.NewSectionReader(pkg, 0, size)) })
-		if field := legacy.UnreadField(a.Error); field != "" {
-			return host.Refused("the root helper is older than theseusd, and cannot read the manifest's %s: %s", field, host.UpdateHelper)
-		}
+		_, err := againIfLost(func() (Response, error) { return c.call(ctx, q, io.NewSectionReader(pkg, 0, size)) })
 		if err != nil {
 			return err
 		}
@@ -104,15 +99,12 @@ func (c Client) Drift(ctx context.Context, service string) ([]string, error) {
 
 func (c Client) Inspect(ctx context.Context, name, image string) (host.Inspection, error) {
 	a, err := c.onService(ctx, name, Request{Operation: OpInspect, Image: image})
-	if v, _ := c.local.Service(name).View(); a.Error != "" && a.Level < wayBackLevel && v.HasLeft(image) {
-		return a.Inspection, host.Refused("the root helper is older than theseusd, and knows no return: %s", host.UpdateHelper)
-	}
 	return a.Inspection, err
 }
 
 func (c Client) Log(ctx context.Context, service string) (model.LogExcerpt, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpLog})
-	return cmp.Or(a.Excerpt, legacy.LogExcerpt(a.Log)), err
+	return a.Excerpt, err
 }
 
 func (c Client) Run(ctx context.Context, service, image string, command manifest.Command) (host.Result, error) {

@@ -10,9 +10,7 @@ import (
 	"syscall"
 )
 
-// marker is a file in each unpacked tree that is not listed in the tree's index. A CLI of protocol level 7
-// therefore sees the tree as changed, and adds no path to it. If that CLI added a path, it would delete the
-// host's file through one of the links to neighbouring files.
+// marker is a file that releases up to 1.8 have put into each unpacked tree. It is not listed in the tree's index.
 const marker = ".theseus-neighbours"
 
 // parents returns the directories above the adopted paths, except /. A directory precedes those in it.

@@ -52,9 +52,6 @@ func Unpack(ctx context.Context, r io.Reader, dir string, l Layout) error {
 			return refuse("its tree lacks %s", path)
 		}
 	}
-	if err := os.WriteFile(dir+"/"+marker, nil, 0o444); err != nil {
-		return err
-	}
 	return l.LinkNeighbours(dir)
 }
 

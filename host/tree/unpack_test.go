@@ -81,10 +81,10 @@ func TestUnpack_MarkerIsNotIndexed(t *testing.T) {
 	if err := Unpack(t.Context(), archive(t, file("opt/app/x")), dir, layout); err != nil {
 		t.Fatal(err)
 	}
+	markerErr := os.WriteFile(dir+"/"+marker, nil, 0o444)
 	_, writeErr := WriteIndex(dir, index)
 	listed, readErr := os.ReadFile(index)
 	changes, changesErr := Changes(dir, index)
-	_, markerErr := os.Stat(dir + "/" + marker)
 	if err := errors.Join(writeErr, readErr, changesErr, markerErr); err != nil || len(changes) > 0 || strings.Contains(string(listed), marker) {
 		t.Errorf("%v; changes %q; index:\n%s", err, changes, listed)
 	}

@@ -64,14 +64,6 @@ func WithheldForFailure(entry model.Withheld) bool {
 	return !entry.ByHand() && strings.HasPrefix(entry.Reason, "failed on ")
 }
 
-// LogExcerpt reads the answer of a root helper before release 1.8.
-func LogExcerpt(sentence string) model.LogExcerpt {
-	if _, logs := cutLogs("; " + sentence); len(logs) > 0 {
-		return logs[0]
-	}
-	return model.LogExcerpt{}
-}
-
 // cutLogs takes the quoted logs out of a text.
 func cutLogs(text string) (rest string, logs []model.LogExcerpt) {
 	rest = quotedLog.ReplaceAllStringFunc(text, func(log string) string {

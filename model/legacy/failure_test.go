@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"testing"
-
-	"github.com/theseusd/theseus/model"
 )
 
 func TestFailure(t *testing.T) {
@@ -46,19 +44,5 @@ func TestShownLine(t *testing.T) {
 		if got := ShownLine(stored); got != want {
 			t.Errorf("%q is shown as %q, want %q", stored, got, want)
 		}
-	}
-}
-
-func TestLogExcerpt(t *testing.T) {
-	for _, want := range []model.LogExcerpt{
-		{Unit: "a.service", End: `open "x": no such file`},
-		{Unit: "a.service", Cause: "panic: x", End: "exit 2"},
-	} {
-		if got := LogExcerpt(want.String()); got != want {
-			t.Errorf("%s is read as %+v", want, got)
-		}
-	}
-	if got := LogExcerpt(""); got.Unit != "" {
-		t.Errorf("no log is read as %+v", got)
 	}
 }

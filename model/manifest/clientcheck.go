@@ -162,7 +162,7 @@ func (s CheckSelection) Includes(c ClientCheck) bool {
 type CheckReport struct {
 	Checks  CheckList `json:"checks,omitempty"`
 	Unknown string    `json:"unknown,omitempty"` // why no check has run
-	// Unsupported is set with Unknown if another try cannot help, as with an older release.
+	// Unsupported is set with Unknown if another try cannot help, as when the member does not have the service.
 	Unsupported bool `json:"unsupported,omitempty"`
 }
 

@@ -22,7 +22,7 @@ const root = "../../.."
 var moved string
 
 // retired has the names that the release needs only for programs before it.
-var retired = []string{"json cluster.readIndexRequest"}
+var retired = []string{"json host/rootcall.Response: log"}
 
 func TestReleasedSurface(t *testing.T) {
 	current, err := Read(t.Context(), root, t.TempDir())
