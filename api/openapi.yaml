@@ -894,7 +894,7 @@ components:
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
         NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
         Replaced: {type: object, additionalProperties: {type: string}, description: "the package of that file, by service"}
-        OldCode: {type: array, items: {type: string}, description: "the packages whose replaced code still runs, and kernels that are not booted; absent with a root helper of 1.4"}
+        OldCode: {type: array, items: {type: string}, description: "the packages whose replaced code still runs, and kernels that are not booted"}
         Stale:
           type: object
           additionalProperties: {type: string}
@@ -1128,7 +1128,7 @@ components:
               bake:
                 type: string
                 enum: [baked, baking, unproven, untried]
-                description: whether the first hosts have run it; the worst among its hosts. Release 1.6 sends neither this nor the fields below
+                description: whether the first hosts have run it; the worst among its hosts
               from: {type: array, items: {type: string}, description: the versions that it replaces; absent for a new package}
               cves: {type: array, items: {type: string}, description: those that the update names}
               cves-unknown: {type: string, description: why cves may be incomplete}
@@ -2580,7 +2580,7 @@ paths:
       operationId: restoreProfiles
       summary: >-
         Create or replace single profiles from a backup in a running cluster, all or none. 404 for a profile that the backup
-        lacks, 409 for a backup with a different migration state or below protocol level 7, 422 for a damaged backup.
+        lacks, 409 for a backup with a different migration state, 422 for a damaged backup.
       parameters:
         - {name: profile, in: query, required: true, description: the profiles to restore, schema: {type: array, items: {type: string}}}
         - {name: backup, in: query, description: "the name of a stored backup, instead of a body", schema: {type: string}}
@@ -2600,7 +2600,7 @@ paths:
   /api/v3/backups/restore/gaps:
     delete:
       operationId: dismissRestoreGaps
-      summary: Stop naming, in the errors of info, what has been missing since a restore. Needs protocol level 10.
+      summary: Stop naming, in the errors of info, what has been missing since a restore.
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
@@ -2617,7 +2617,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     put:
       operationId: setBackupSchedule
-      summary: Set or replace the backup schedule. The first backup is made at once. 422 for an invalid schedule, 409 below protocol level 7.
+      summary: Set or replace the backup schedule. The first backup is made at once. 422 for an invalid schedule.
       parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody:
         required: true
@@ -3068,7 +3068,7 @@ paths:
   /api/v3/runs/{id}/approval:
     get:
       operationId: getApprovalList
-      summary: The updates that an approval of a patch would cover. Needs protocol level 11.
+      summary: The updates that an approval of a patch would cover.
       parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -3144,7 +3144,7 @@ paths:
   /api/v3/hosts/report:
     get:
       operationId: getHostReport
-      summary: The hosts' pending updates and recorded changes. It asks every selected host. Needs protocol level 9.
+      summary: The hosts' pending updates and recorded changes. It asks every selected host.
       parameters:
         - {name: since, in: query, description: "a date in UTC, such as 2026-01-31, 2026-01 or 30d", schema: {type: string}}
         - {name: until, in: query, description: a date; the period ends with it, schema: {type: string}}
@@ -3166,7 +3166,7 @@ paths:
   /api/v3/hosts/retention:
     get:
       operationId: getRetention
-      summary: How long the hosts' history and the receipts are kept. Needs protocol level 9.
+      summary: How long the hosts' history and the receipts are kept.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -3265,7 +3265,7 @@ paths:
   /api/v3/blackouts/{name}:
     put:
       operationId: setBlackout
-      summary: Add or replace a blackout. Needs protocol level 11.
+      summary: Add or replace a blackout.
       parameters: [{name: name, in: path, required: true, schema: {type: string}}, {$ref: "#/components/parameters/confirm"}]
       requestBody:
         required: true
@@ -3310,7 +3310,7 @@ paths:
   /api/v3/alerts/{name}:
     put:
       operationId: setAlertSource
-      summary: Add or replace a source of alerts. A query that Prometheus rejects is refused. Needs protocol level 11.
+      summary: Add or replace a source of alerts. A query that Prometheus rejects is refused.
       parameters: [{name: name, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
@@ -3326,7 +3326,7 @@ paths:
                 "on": {type: string, example: env=production}
                 url: {type: string, description: "of Prometheus, with any user and password; by default the present one"}
                 ca: {type: string, description: "certificates in PEM, in place of the system's"}
-                header: {type: string, description: "lines such as X-Scope-OrgID: shop; never returned. Needs protocol level 12"}
+                header: {type: string, description: "lines such as X-Scope-OrgID: shop; never returned"}
       responses:
         "200":
           description: The source with its first answer.
@@ -3356,7 +3356,7 @@ paths:
   /api/v3/hosts/updates:
     get:
       operationId: listHostUpdates
-      summary: Each pending update, where it is, what it waits for, and when it arrives. Needs protocol level 11.
+      summary: Each pending update, where it is, what it waits for, and when it arrives.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {name: package, in: query, schema: {type: string}, description: "a binary or source package; 404 if no host has it"}
@@ -3381,7 +3381,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: withhold
-      summary: Keep a version out of every patch, also of those that have begun. 404 if no host has the package. Needs protocol level 10.
+      summary: Keep a version out of every patch, also of those that have begun. 404 if no host has the package.
       requestBody:
         required: true
         content:
@@ -3415,7 +3415,7 @@ paths:
   /api/v3/hosts/labels:
     post:
       operationId: labelHosts
-      summary: Set and remove labels, on all of the named hosts or on none. Needs protocol level 9.
+      summary: Set and remove labels, on all of the named hosts or on none.
       requestBody:
         required: true
         content:
@@ -3446,7 +3446,6 @@ paths:
     get:
       operationId: listHosts
       summary: The members' hosts, with their pending updates, restarts and reboots. It asks every host, which can take 20 seconds.
-      description: The other routes below it need the feature `hosts`, and answer 422 below protocol level 8.
       parameters:
         - name: quick
           in: query
@@ -3477,12 +3476,12 @@ paths:
         - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
         - name: only
           in: query
-          description: installs only the update of this package, with what it needs; 422 if no host has it, or below protocol level 10
+          description: installs only the update of this package, with what it needs; 422 if no host has it
           schema: {type: array, maxItems: 64, items: {type: string}}
         - {name: no-reboot, in: query, description: "true reboots no host, even if it needs that", schema: {type: boolean, default: false}}
         - name: restart-others
           in: query
-          description: true also restarts the unregistered units that run replaced code; 422 below protocol level 9
+          description: true also restarts the unregistered units that run replaced code
           schema: {type: boolean, default: false}
         - {name: offline, in: query, description: "true installs the debs of the staged package, and uses no repository", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/upgrade"}
@@ -3500,13 +3499,13 @@ paths:
     post:
       operationId: undoHosts
       summary: Reinstall the versions that each host had before its last patch, in the turns of a patch.
-      description: Each host must have its undo on. 422 below protocol level 9, 409 during another run or a maintenance.
+      description: Each host must have its undo on. 409 during another run or a maintenance.
       parameters:
         - name: run
           in: query
           description: >-
             The id of a patch. The undo ends it, takes it back on the hosts that it has reached, healthy or not, and withholds its
-            suspects. Needs protocol level 10.
+            suspects.
           schema: {type: string}
         - {name: no-reboot, in: query, description: as for a patch, schema: {type: boolean, default: false}}
         - {name: restart-others, in: query, description: as for a patch, schema: {type: boolean, default: false}}
@@ -3661,7 +3660,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     put:
       operationId: applySetup
-      summary: Check all settings, and then write those that differ. Needs protocol level 11.
+      summary: Check all settings, and then write those that differ.
       description: >-
         A mistake is answered 422, with the entry's section as Model and its name as Key. A body without a section is refused.
         Secrets, and changes of backups, receivers or alerts, need the role admin. The writes are not one transaction, and the

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/option"
 	"github.com/theseusd/theseus/model/target"
 )
@@ -366,7 +365,7 @@ type WaitingFor struct {
 type Pause struct {
 	By    string `json:"by"`
 	Since string `json:"since"`
-	// HoldAfter is always false below protocol level 8: use [Upgrade.HeldAfter].
+	// HoldAfter is set if [RunOptions.HoldAfter] has caused the pause; see [Upgrade.HeldAfter].
 	HoldAfter bool `json:"hold-after,omitempty"`
 }
 
@@ -386,7 +385,7 @@ func (u Upgrade) Held() bool { return u.Paused != nil && u.WorkingNode == "" }
 
 // HeldAfter reports whether the upgrade is held because it reached [RunOptions.HoldAfter].
 func (u Upgrade) HeldAfter() bool {
-	return u.Held() && u.RollBack == "" && (u.Paused.HoldAfter || legacy.HeldAfter(u.Paused.By))
+	return u.Held() && u.RollBack == "" && u.Paused.HoldAfter
 }
 
 // RolledBack reports whether a rollback that a user requested has succeeded.

@@ -26,8 +26,6 @@ type ApprovalList struct {
 	Updates  []ApprovalUpdate `json:"updates"`  // sorted by source
 	Digest   string           `json:"digest"`   // of their sources and versions
 
-	// Release 1.6 sends none of the remaining fields.
-
 	ReliesOn string   `json:"relies-on,omitempty"` // what the bake relies on, and what it lacks; for display
 	Reboots  []string `json:"reboots,omitempty"`   // the names of the hosts whose turn has a reboot, for whatever reason
 }
@@ -38,8 +36,6 @@ type ApprovalUpdate struct {
 	Security   bool     `json:"security,omitempty"`
 	Hosts      []string `json:"hosts"` // the names of those that lack it
 	ApprovedBy string   `json:"approved-by,omitempty"`
-
-	// Release 1.6 sends none of the remaining fields. So all of them are unknown if Bake is empty.
 
 	Bake BakeResult `json:"bake,omitempty"` // the worst among Hosts
 	From []string   `json:"from,omitempty"` // the versions that it replaces; empty for a new package

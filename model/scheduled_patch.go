@@ -40,13 +40,13 @@ type OperatorCall struct {
 	On      string `json:"on,omitempty"`  // names the hosts on which to type the command, if that matters
 	// Text has the cause, the age of the oldest waiting security update and the command. It is set in Patching.
 	Text string `json:"text,omitempty"`
-	// Wait has the typed cause and the choices. Release 1.5 sends none.
+	// Wait has the typed cause and the choices.
 	Wait *PatchWait `json:"wait,omitempty"`
 
-	// The remaining fields let a program offer the commands without reading them. Release 1.5 sends none.
+	// The remaining fields let a program offer the commands without reading them.
 
 	Summary  string `json:"summary,omitempty"`  // Cause without the choices
-	Lead     string `json:"lead,omitempty"`     // Text without the choices and the command; from release 1.8 on
+	Lead     string `json:"lead,omitempty"`     // Text without the choices and the command
 	Schedule string `json:"schedule,omitempty"` // the name of the schedule whose options a command has; "" also for the default one
 	Version  string `json:"version,omitempty"`  // the update that a command names, as NAME[=VERSION]
 	Undo     string `json:"undo,omitempty"`     // the ID of the run that a command undoes, which may differ from Run

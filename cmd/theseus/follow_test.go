@@ -78,19 +78,16 @@ func TestStage_SaysWhyItWaits(t *testing.T) {
 		slow   = "waiting: this package still needs n3 to verify its copy; " +
 			"to leave out a slow member, stage it again with --exclude NAME\n"
 	)
-	progress := []string{
-		begun + ", and waits for n1, n2, n3 to verify their copies",
-		begun + ", and waits for n2, n3 to verify their copies",
-		begun + ", and waits for n3 to verify its copy",
-	}
+	progress := []string{"n1, n2, n3 to verify their copies", "n2, n3 to verify their copies", "n3 to verify its copy"}
 	refusal := func(about, key, text string) string {
 		return fmt.Sprintf(`{"Model":%q,"Key":%q,"Messages":[%q],"Code":404}`, about, key, text)
 	}
 	own := fmt.Sprintf("%x", sha256.Sum256([]byte("zip")))
 	var first, next []string
-	for _, text := range progress {
-		first = append(first, refusal("uploads", own, text+remedy))
-		next = append(next, fmt.Sprintf(`{"Params":{"status":"finished","completed":true,"staging":%q}}`, text))
+	for _, awaited := range progress {
+		text := begun + ", and waits for " + awaited
+		first = append(first, fmt.Sprintf(`{"Model":"uploads","Key":%q,"Messages":[%q],"Code":404,"Awaits":%q}`, own, text+remedy, awaited))
+		next = append(next, fmt.Sprintf(`{"Params":{"status":"finished","completed":true,"staging":%q,"staging-awaits":%q}}`, text, awaited))
 	}
 	typed := fmt.Sprintf(`{"Model":"uploads","Key":%q,"Messages":["busy"],"Code":404,"Awaits":"n3 to verify its copy"}`, own)
 	file := filepath.Join(t.TempDir(), "p.zip")

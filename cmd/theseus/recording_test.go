@@ -37,7 +37,7 @@ type recording struct {
 // usualAnswers are given to requests for which a recording has no line.
 var usualAnswers = map[string]string{
 	"RECHECK":                    `404 {"Model":"system","Messages":["nothing is staged"],"Code":404}`,
-	"GET /features":              `200 [{"name":"migration-record"}]`,
+	"GET /features":              `200 [{"name":"level-14"}]`,
 	"GET /hosts/status":          `200 {}`,
 	"GET /runs?consistent=false": `200 []`,
 }

@@ -1,7 +1,6 @@
 // Package legacy recovers state from the text of records that were written at an earlier protocol level,
-// which had no field for that state. Callers use the field if it is set. The texts here must not change:
-// members still write them while their cluster is at such a level. It also reads the few facts that every
-// release gives only as text, because the CLI must understand the release that it upgrades.
+// which had no field for that state. Callers use the field if it is set. The texts here must not change,
+// because stored records have them.
 package legacy
 
 import (

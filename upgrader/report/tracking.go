@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/patch"
 	"github.com/theseusd/theseus/model/service"
 	"github.com/theseusd/theseus/model/target"
@@ -102,10 +103,20 @@ func addResult(r *view.Run, p ledger.Picture, up *model.Upgrade) {
 	r.FailedMigration = failedMigration(up)
 }
 
+// pauseOf returns the pause of a run, or nil. One from below protocol level 8 lacks HoldAfter.
+func pauseOf(up *model.Upgrade) *model.Pause {
+	if up.Paused == nil || !legacy.HeldAfter(up.Paused.By) {
+		return up.Paused
+	}
+	pause := *up.Paused
+	pause.HoldAfter = true
+	return &pause
+}
+
 // addRequests adds what operators have requested.
 func addRequests(r *view.Run, p ledger.Picture, up *model.Upgrade) {
 	r.AskedBy = askedBy(up)
-	r.Paused = up.Paused
+	r.Paused = pauseOf(up)
 	r.RollBack = rollbackOf(up)
 	r.Window = up.Options.Window
 	if flags := flagsOf(up.Options, p.Shown()); len(flags) > 0 {

@@ -85,3 +85,13 @@ func golden(t *testing.T, path string, got []byte) {
 		t.Errorf("%s differs (run with -update and look):\n%s", path, diff)
 	}
 }
+
+// Below protocol level 8, only the text says that hold-after has paused a run.
+func TestPauseOf_HoldAfterFromText(t *testing.T) {
+	for by, want := range map[string]bool{"hold-after 1": true, "admin": false} {
+		up := &model.Upgrade{Paused: &model.Pause{By: by}}
+		if got := pauseOf(up); got.HoldAfter != want || up.Paused.HoldAfter {
+			t.Errorf("paused by %s: got %+v, and the record has %+v", by, got, up.Paused)
+		}
+	}
+}

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 )
 
 // Unknown returns the error for an unknown command, with suggestions.
@@ -63,11 +62,7 @@ func unknownFlag(c *cobra.Command, err error) error {
 // Misread turns a server's rejection of a malformed request into a usage error.
 func Misread(c *cobra.Command, err error) error {
 	if answer, ok := errors.AsType[*model.Error](err); ok && answer.Code == http.StatusBadRequest {
-		text := strings.Join(answer.Messages, "; ")
-		if legacy.UnknownField(text) {
-			text += ": the member runs an older release, which does not have this option: omit it"
-		}
-		return Usage(c, errors.New(text))
+		return Usage(c, errors.New(strings.Join(answer.Messages, "; ")))
 	}
 	return err
 }

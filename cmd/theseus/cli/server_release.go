@@ -9,11 +9,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// oldestFeature is a feature of release 1.7, the oldest that this CLI works with. A member lists it even while it is
-// off. Its version would not do, because whoever builds a release chooses that.
-const oldestFeature = "migration-record"
+// A member lists its features even while they are off, so they identify its release. Its version would not do, because
+// whoever builds a release chooses that.
+const (
+	featureOf17 = "migration-record" // release 1.8 has added none
+	featureOf19 = "level-14"
+)
 
-// refuseOldServer returns an error if the member runs a release before 1.7, or refuses the login, which a further
+// refuseOldServer returns an error if the member runs a release before 1.8, or refuses the login, which a further
 // request would count as another failed one. A member that cannot answer is left to the command: that has its own
 // patience, and `theseus logs` must work when the store does not.
 func refuseOldServer(ctx context.Context, api *client.Client) error {
@@ -22,9 +25,21 @@ func refuseOldServer(ctx context.Context, api *client.Client) error {
 	if Answered("", http.StatusUnauthorized)(err) {
 		return err
 	}
-	if err != nil || slices.ContainsFunc(features, func(f model.Feature) bool { return f.Name == oldestFeature }) {
+	has := func(name string) bool {
+		return slices.ContainsFunc(features, func(f model.Feature) bool { return f.Name == name })
+	}
+	if err != nil || has(featureOf19) {
 		return nil
 	}
-	return model.Problemf(model.Refused, "the member runs a release before 1.7, which this CLI does not work with: "+
+	if has(featureOf17) && knowsUpgradeNames(ctx, api) {
+		return nil
+	}
+	return model.Problemf(model.Refused, "the member runs a release before 1.8, which this CLI does not work with: "+
 		"use that release's own CLI, also to upgrade the cluster")
+}
+
+// knowsUpgradeNames tells release 1.8 from 1.7, which rejects NAME@VERSION as the name of an upgrade.
+func knowsUpgradeNames(ctx context.Context, api *client.Client) bool {
+	_, err := api.ForUpgrade("theseus@0.0.0").Upgrade(ctx, false)
+	return !Answered("", http.StatusBadRequest)(err)
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/kind"
+	"github.com/theseusd/theseus/model/spec"
+	"github.com/theseusd/theseus/upgrader/report/view"
 )
 
 const (
@@ -59,7 +61,24 @@ func failedPatch() client.Upgrade {
 			{Name: "n3", Step: "waiting", Host: &planned}}}
 }
 
-type runProfile struct{ Params client.Upgrade }
+type runProfile struct{ run client.Upgrade }
+
+// MarshalJSON adds the parts of a wait for the operator, which a member sends and client.Upgrade lacks.
+func (p runProfile) MarshalJSON() ([]byte, error) {
+	type params struct {
+		client.Upgrade
+		WaitingFor *view.WaitingFor `json:"waiting-for"`
+	}
+	sent := params{Upgrade: p.run}
+	if w := p.run.WaitingFor; w != nil {
+		sent.WaitingFor = &view.WaitingFor{For: view.Operator}
+		for _, command := range w.Choices {
+			sent.WaitingFor.Options = append(sent.WaitingFor.Options, spec.Offer(command, ""))
+		}
+		sent.WaitingFor.Render()
+	}
+	return json.Marshal(struct{ Params params }{sent})
+}
 
 func rendered[V any](t *testing.T, format string, rows table.Rows, answer V) string {
 	t.Helper()

@@ -25,7 +25,7 @@ func WriteNeeded(w io.Writer, p model.Patching) {
 		table.Row(w, "needs you", "no")
 	}
 	for _, call := range p.Calls {
-		table.Said(w, "needs you", cmp.Or(call.Lead, call.Text))
+		table.Said(w, "needs you", call.Lead)
 		table.Row(w, " ", call.Command)
 		for _, choice := range cmp.Or(call.Wait, &model.PatchWait{}).Choices {
 			table.Row(w, " ", choice.When+": "+choice.Command)

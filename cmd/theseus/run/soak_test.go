@@ -15,7 +15,7 @@ func TestTranscriptPrinter_SoakBeforePointOfNoReturn(t *testing.T) {
 		var printed strings.Builder
 		printer := transcriptPrinter{lines: &printed, status: &printed}
 		u := client.Upgrade{Status: "working", Raw: []byte(`{"Params":{"status":"working","point-of-no-return":{"next":true},
-			"waiting-for":{"what":"the end of the soak","until":"2026-01-02T03:04:05Z"}}}`)}
+			"waiting-for":{"subject":"the end of the soak","what":"the end of the soak","until":"2026-01-02T03:04:05Z"}}}`)}
 		for range 3 {
 			printer.see(u)
 			time.Sleep(stuckAfter)

@@ -40,7 +40,7 @@ func checkLimit(o client.RunOptions, at catalog.Position, it catalog.Item) error
 	return nil
 }
 
-// checkObserverWaves refuses --max-unavailable for Theseus itself, unless the cluster can upgrade its observers in waves.
+// checkObserverWaves refuses --max-unavailable for Theseus itself, unless the cluster has several observers.
 func checkObserverWaves(c *cobra.Command, api *client.Client) error {
 	var peers []model.Peer
 	if _, err := api.Read(c.Context(), "system/consensus/peers", nil, &peers); err != nil {
@@ -54,13 +54,6 @@ func checkObserverWaves(c *cobra.Command, api *client.Client) error {
 	}
 	if observers < 2 {
 		return cli.Usage(c, errors.New("--max-unavailable lets only observers restart together, and the cluster has fewer than two: leave it out"))
-	}
-	var features []model.Feature
-	if _, err := api.Read(c.Context(), "features", nil, &features); err != nil {
-		return err
-	}
-	if !slices.ContainsFunc(features, func(f model.Feature) bool { return f.Name == "observer-waves" && f.Active }) {
-		return cli.Usage(c, errors.New("--max-unavailable applies to theseusd once an upgrade to 1.6 or later is completed: leave it out"))
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 )
 
 // uploadWaits explains why an upload stands still.
@@ -60,7 +58,7 @@ func (w *uploadWaits) cause(ctx context.Context) string {
 	case staging != "" && digest == "" && w.digest != "" && u.Name != "": // the read by its digest would have found its own
 		return "this package waits for its place: " + staging
 	case staging != "" && w.owns(digest):
-		return w.ownCause(cmp.Or(awaited, legacy.StagingAwaits(staging)))
+		return w.ownCause(awaited)
 	}
 	return staging
 }

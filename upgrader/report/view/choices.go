@@ -22,7 +22,7 @@ func (c Choice) String() string { return spec.Offer(c.Command, c.Effect).String(
 // has its own safe command.
 func (s Summary) WithCall(r Run, call model.OperatorCall) Summary {
 	if !r.Ended() && len(r.AllCauses()) == 0 { // only the call knows the cause
-		s.Next = sentence(cmp.Or(call.Summary, call.Cause))
+		s.Next = sentence(call.Summary)
 	}
 	offered := []Choice{{Command: call.Command}}
 	if call.On != "" {

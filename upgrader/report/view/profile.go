@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/model/legacy"
 )
 
 // Profile returns the tracking profile, from which users and Digital Rebar's clients read a run. Its params are the
@@ -32,13 +31,5 @@ func Decode(profile json.RawMessage) (Run, error) {
 	if err := json.Unmarshal(profile, &decoded); err != nil {
 		return Run{}, fmt.Errorf("read the state of the run: %w", err)
 	}
-	r := decoded.Params
-	r.WaitingFor.addParts()
-	if r.StagedBy == "" && r.RollBack != "" { // the release that is being upgraded has only the transcript
-		r.Failure = legacy.RollbackCause(r.Transcript)
-	}
-	if r.Summary != nil { // release 1.7 has the whole answer only there
-		r.NeedsOperator = r.Summary.NeedsYou
-	}
-	return r.withTypedFailures(), nil
+	return decoded.Params.withTypedFailures(), nil
 }

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"encoding/json"
 	"reflect"
 	"strings"
 	"testing"
@@ -151,19 +150,6 @@ func TestProbesText_NamesMembersWithoutResults(t *testing.T) {
 	const want = "Theseus's own API answered 5 of 6 test requests during the upgrade, not counting n2"
 	if s := Summarize(r); s.Probes != want || s.Clients != "" { // the dashboard shows Clients, and its own count
 		t.Errorf("got %q and %q", s.Clients, s.Probes)
-	}
-}
-
-// Release 1.7 has the whole answer only in the summary.
-func TestDecode_NeedsOperator(t *testing.T) {
-	for params, want := range map[string]bool{
-		`{"needs-operator":false,"summary":{"needs-you":true}}`: true,
-		`{"needs-operator":true,"summary":{"needs-you":false}}`: false,
-	} {
-		r, err := Decode(json.RawMessage(`{"Params":` + params + `}`))
-		if err != nil || r.NeedsOperator != want {
-			t.Errorf("%s: got %t (error: %v)", params, r.NeedsOperator, err)
-		}
 	}
 }
 

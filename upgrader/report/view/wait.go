@@ -3,7 +3,6 @@ package view
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/model/legacy"
 	"github.com/theseusd/theseus/model/spec"
 )
 
@@ -97,16 +96,4 @@ func thenText(w WaitingFor) string {
 		return ""
 	}
 	return "At " + moment(w.Until) + " " + w.Then
-}
-
-// addParts gives the parts to a wait from release 1.7, which sends only the texts.
-func (w *WaitingFor) addParts() {
-	if w == nil || w.Options != nil {
-		return
-	}
-	var ofOperator bool
-	if w.Subject, w.StartHolds, ofOperator = legacy.Awaited(w.What, w.Why); ofOperator {
-		w.For = Operator
-	}
-	w.Options = legacy.Choices(w.Choices)
 }

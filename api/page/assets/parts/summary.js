@@ -6,10 +6,10 @@ import { RemedyButtons } from "./remedy.js";
 
 export const hasEnded = (run) => ["finished", "failed"].includes(run?.status);
 
-// summaryOf returns undefined for a run that is at work, or missing. An earlier release sends no summary.
+// summaryOf returns undefined for a run that is at work, or missing.
 export function summaryOf(run) {
   if (!run) return undefined;
-  if (hasEnded(run)) return run.summary ?? { headline: `The run has ${run.status}.`, notes: [{ text: run["final-state"] ?? "" }] };
+  if (hasEnded(run)) return run.summary;
   const paused = run.paused && !run["working-node"];
   const stuck = run["needs-operator"] && run.status === "working";
   return run.causes || paused || stuck || run.nodes.some((row) => row.overdue) ? run.summary : undefined;

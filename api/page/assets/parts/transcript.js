@@ -15,8 +15,8 @@ function iconOf(line) {
   return icons[line.kind]?.[line[line.kind]] ?? "dot";
 }
 
-// forPeople leaves out the internal steps. An earlier release sends only the stored text.
-export const forPeople = (lines) => lines.map((line) => ({ ...line, text: line.shown ?? line.text })).filter(({ text }) => text);
+// forPeople leaves out the internal steps.
+export const forPeople = (lines) => lines.map((line) => ({ ...line, text: line.shown })).filter(({ text }) => text);
 
 // textOf returns the text that the reader sees of a line.
 export const textOf = (line) => withShownTimes(`${line.at} ${line.text}`);
