@@ -28,12 +28,11 @@ type Receipt struct {
 	Members []ReceiptMember `json:"members"`
 
 	// Ignored holds those of IgnoreAlerts, IgnoreBlackout, IgnoreUnapproved and IgnoreData that the run had, and Alerts the alerts
-	// that it has accepted. Release 1.5 rejects a receipt with either.
+	// that it has accepted.
 	Ignored []string `json:"ignored,omitempty"`
 	Alerts  []string `json:"accepted-alerts,omitempty"`
 
-	// The remaining fields appear only in receipts for services and hosts. Earlier releases reject such a
-	// receipt, so they cannot mistake From and To for versions of theseusd.
+	// The remaining fields appear only in receipts for services and hosts.
 
 	Service  string `json:"service,omitempty"`   // the name of the package
 	Restart  bool   `json:"restart,omitempty"`   // a rolling restart, which has no Archive

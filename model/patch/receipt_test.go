@@ -7,11 +7,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAddToReceipt_ReleasedFields(t *testing.T) {
+func TestAddToReceipt_WholeOrder(t *testing.T) {
 	order := model.HostRun{Patch: true, Packages: []string{"a"}, Continues: "b", UndoOf: "c", Scheduled: &model.ScheduledPatch{}}
 	var r model.Receipt
 	answers{}.AddToReceipt(&model.Upgrade{Archive: model.Archive{Hosts: &order}}, &r)
-	if !reflect.DeepEqual(*r.Hosts, model.HostRun{Patch: true}) {
+	if !reflect.DeepEqual(*r.Hosts, order) {
 		t.Errorf("the receipt has %+v", *r.Hosts)
 	}
 }

@@ -171,9 +171,7 @@ func (k answers) Turn(up *model.Upgrade, row model.Progress, host string) string
 }
 
 func (answers) AddToReceipt(up *model.Upgrade, r *model.Receipt) {
-	h := up.Archive.Hosts // the CLI of release 1.4 rejects a receipt with any other field
-	r.Hosts = &model.HostRun{Patch: h.Patch, Security: h.Security, Offline: h.Offline, Reboot: h.Reboot, Only: h.Only,
-		RestartOthers: h.RestartOthers, Undo: h.Undo}
+	r.Hosts = up.Archive.Hosts
 	r.Untried = Untried(up.Options, up.Members)
 	if up.Bake != nil {
 		r.Superseded = up.Bake.Superseded

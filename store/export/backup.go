@@ -84,13 +84,6 @@ func NewBackupWriter(w io.Writer, h model.BackupHeader) *BackupWriter {
 
 // Add writes a record, which must sort after the previous one.
 func (b *BackupWriter) Add(r Record) error {
-	switch {
-	case b.err != nil:
-	case r.Bucket == History:
-		r.Value, b.err = foldNewer(r.Value)
-	case r.Bucket == Withheld:
-		r.Value, b.err = withoutFailedOn(r.Value)
-	}
 	b.records++
 	b.line(r)
 	return b.err

@@ -6,7 +6,6 @@ import (
 	"os"
 	"reflect"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -71,12 +70,12 @@ func write(t *testing.T, records ...Record) []byte {
 	return file.Bytes()
 }
 
-// laterFields names the fields in v that are set, and were added after protocol level 12.
+// laterFields names the fields in v that are set, and were added after protocol level 13.
 func laterFields(v reflect.Value) (names []string) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			if level, _ := strconv.Atoi(field.Tag.Get("level")); level > 12 && !value.IsZero() { // no tag gives 0
+			if level, _ := strconv.Atoi(field.Tag.Get("level")); level > 13 && !value.IsZero() { // no tag gives 0
 				names = append(names, field.Name)
 			}
 			names = append(names, laterFields(value)...)
@@ -91,17 +90,18 @@ func laterFields(v reflect.Value) (names []string) {
 	return names
 }
 
-func TestWriter_OnlyLevel12Fields(t *testing.T) {
-	wantLevel12[model.Upgrade](t, History)
-	wantLevel12[model.MigrationRecord](t, Migrations)
-	wantLevel12[[]model.OwedMigration](t, Migrations)
-	wantLevel12[model.Withheld](t, Withheld)
-	wantLevel12[Setting](t, Settings)
-	wantLevel12[evidence.Record](t, Evidence)
-	wantLevel12[model.User](t, Users)
+// The CLI of the release before verifies the backups that it downloads, and rejects unknown fields.
+func TestWriter_OnlyLevel13Fields(t *testing.T) {
+	wantLevel13[model.Upgrade](t, History)
+	wantLevel13[model.MigrationRecord](t, Migrations)
+	wantLevel13[[]model.OwedMigration](t, Migrations)
+	wantLevel13[model.Withheld](t, Withheld)
+	wantLevel13[Setting](t, Settings)
+	wantLevel13[evidence.Record](t, Evidence)
+	wantLevel13[model.User](t, Users)
 }
 
-func wantLevel12[T any](t *testing.T, kind string) {
+func wantLevel13[T any](t *testing.T, kind string) {
 	t.Helper()
 	lines := bytes.Split(write(t, record(t, kind, filled[T]())), []byte("\n"))
 	var written struct{ Value T }
@@ -109,7 +109,7 @@ func wantLevel12[T any](t *testing.T, kind string) {
 		t.Fatal(err)
 	}
 	if names := laterFields(reflect.ValueOf(written.Value)); len(names) > 0 {
-		t.Errorf("the CLI of release 1.7 refuses a backup with these fields of %T: %v", written.Value, names)
+		t.Errorf("the CLI of release 1.8 refuses a backup with these fields of %T: %v", written.Value, names)
 	}
 }
 
@@ -136,26 +136,27 @@ func TestRead_WrappedRecord(t *testing.T) {
 }
 
 func TestRead_RestoresHistoryByteForByte(t *testing.T) {
-	for name, u := range map[string]model.Upgrade{
-		"every field":      filled[model.Upgrade](),
-		"level 12":         atLevel12(filled[model.Upgrade]()),
-		"nil transcript":   {StartedBy: "admin"},
-		"empty transcript": {StartedBy: "admin", Transcript: []string{}},
-		"large number":     {StartedBy: "admin", Soaked: 1<<62 + 1},
-		"later release":    {Transcript: []string{newerFields + `{"asked":"admin","unknown":1}`}},
+	folded := func(fields string, lines ...string) model.Upgrade {
+		return model.Upgrade{Transcript: append(lines, newerFields+fields)}
+	}
+	whole, unknown := filled[model.Upgrade](), folded(`{"asked":"admin","unknown":1}`)
+	for name, c := range map[string]struct{ stored, want model.Upgrade }{
+		"every field":        {whole, whole},
+		"every field folded": {folded(string(record(t, History, whole).Value)), whole},
+		"some lines":         {folded(`{"started-by":"admin"}`, "a", "b"), model.Upgrade{StartedBy: "admin", Transcript: []string{"a", "b"}}},
+		"nil transcript":     {folded(`{"started-by":"admin","transcript":null}`), model.Upgrade{StartedBy: "admin"}},
+		"empty transcript":   {folded(`{"started-by":"admin"}`), model.Upgrade{StartedBy: "admin", Transcript: []string{}}},
+		"large number":       {folded(`{"soaked":4611686018427387905,"transcript":null}`), model.Upgrade{Soaked: 1<<62 + 1}},
+		"later release":      {unknown, unknown},
 	} {
 		t.Run(name, func(t *testing.T) {
-			want := record(t, History, u)
-			file := write(t, want)
+			file, want := write(t, record(t, History, c.stored)), record(t, History, c.want)
 			var got Record
 			if _, err := ReadBackup(bytes.NewReader(file), func(_ model.BackupHeader, r Record) error { got = r; return nil }); err != nil {
 				t.Fatal(err)
 			}
 			if !bytes.Equal(got.Value, want.Value) {
 				t.Errorf("got  %s\nwant %s", got.Value, want.Value)
-			}
-			if name == "level 12" && strings.Contains(string(file), newerFields) {
-				t.Errorf("a record without newer fields was changed: %s", file)
 			}
 		})
 	}

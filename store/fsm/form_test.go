@@ -125,7 +125,7 @@ func TestForms_Released(t *testing.T) {
 		switch {
 		case paths[path]:
 		case strings.HasPrefix(path, "record:evidence/"):
-			t.Errorf("the CLI of release 1.4 would reject a backup with the new field %s: keep it in another record", line)
+			t.Errorf("the CLI of the release before would reject a backup with the new field %s: keep it in another record", line)
 		case end >= 0 && paths[path[:end]] && !strings.HasSuffix(line, " optional"):
 			t.Errorf("older releases cannot read the new field %s: make it omitempty, and fill it only at a new protocol level", line)
 		case end < 0 && strings.HasPrefix(line, "command:") && slices.ContainsFunc(released, sameLevel(line)):

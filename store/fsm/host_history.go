@@ -52,8 +52,7 @@ func observeHost(e entry, c HostObserve) error {
 	})
 }
 
-// explainFound attributes the found changes of c to the host's maintenance. The reason has no field of its own, because the CLI
-// of release 1.4 rejects a backup whose evidence has a new one.
+// explainFound attributes the found changes of c to the host's maintenance. The reason has no field of its own.
 func explainFound(e entry, c HostObserve) error {
 	if b, err := behaviourIn(e.tx); err != nil || !b.explainsFound {
 		return err

@@ -28,8 +28,7 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 	return model.Approval{}, nil
 }
 
-// overridesOf names the team's controls that a run was told to ignore. The other findings stay out, so that an older CLI can
-// verify the receipt of a run that uses nothing new.
+// overridesOf names the team's controls that a run was told to ignore.
 func overridesOf(o model.Options) (names []string) {
 	for _, name := range []string{model.IgnoreAlerts, model.IgnoreBlackout, model.IgnoreUnapproved, model.IgnoreData} {
 		if slices.Contains(o.Ignore, name) {

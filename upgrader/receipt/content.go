@@ -82,9 +82,9 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 
 func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMember {
 	m := model.ReceiptMember{ID: row.ID, Name: name, Step: row.Step, Ran: []model.Executable{}}
-	if row.Host != nil { // a CLI rejects a receipt with unknown fields, and is not upgraded with the cluster
+	if row.Host != nil { // the later fields steer the run, and may quote a log
 		m.Host = new(fsm.HostWorkAt(fsm.EstateLevel, *row.Host))
-		m.Host.Approvals = row.Host.Approvals // only a newer CLI can have given one
+		m.Host.Approvals = row.Host.Approvals
 	}
 	if i := slices.IndexFunc(u.Impact, func(i model.Impact) bool { return i.Member == row.ID }); i >= 0 {
 		seen := u.Impact[i]
