@@ -14,8 +14,8 @@ func TestSetup_BehindFirewalld(t *testing.T) {
 	t.Parallel()
 	l := installOn(bootEmptyHosts(t, 2), []string{"firewalld", "netbase"}, nil)
 	first, second := l.Hosts[0], l.Hosts[1]
-	const deb = "theseus_1.8.0-1_amd64.deb"
-	check(t, lab.CopyFile(filepath.Join(shipped(t, "1.8.0"), deb), l.shared(deb)))
+	const deb = "theseus_1.9.0-1_amd64.deb"
+	check(t, lab.CopyFile(filepath.Join(shipped(t, "1.9.0"), deb), l.shared(deb)))
 	l.onEach("dpkg --install /share/" + deb + "; systemctl restart dbus; systemctl start firewalld; firewall-cmd --state")
 	join := l.on(first, "cd /root; theseus setup --advertise "+first.IP+" 2>/dev/null") + " --advertise " + second.IP
 

@@ -48,11 +48,11 @@ func ansibleLab(t *testing.T, network string, hosts int, versions ...string) (di
 
 func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	t.Parallel()
-	dir, env, machines := ansibleLab(t, "127.0.1.", 3, "1.8.0", "1.9.0")
+	dir, env, machines := ansibleLab(t, "127.0.1.", 3, "1.9.0", "1.10.0")
 
 	paste(t, dir, env, "docs/"+installAnsible, "", "bash", "-euvo", "pipefail")
 
-	again := must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.9.0"))
+	again := must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.10.0"))
 	if strings.Count(again, "changed=0 ") != 3 {
 		t.Errorf("a second run made changes:\n%s", again)
 	}
@@ -60,7 +60,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	// member, even if the play is repeated.
 	const samePort = "listen: '127.0.1.1:8093', raft-listen: '127.0.1.1:8093'"
 	for _, setting := range []string{"log-levl: debug", samePort, samePort} {
-		out, err := lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.9.0", "-e", "{theseus_settings: {"+setting+"}}")
+		out, err := lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.10.0", "-e", "{theseus_settings: {"+setting+"}}")
 		if err == nil {
 			t.Errorf("the play has ended well with %s:\n%s", setting, out)
 		}
@@ -71,7 +71,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 			}
 		}
 	}
-	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.9.0"))
+	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.10.0"))
 
 	// Another setting is applied by a rolling restart, which keeps the processes.
 	pid := must[string](t)(machines[1].Property(testContext(t), "theseusd", "MainPID"))
@@ -79,7 +79,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 		file := filepath.Join(dir, "host_vars", fmt.Sprintf("node%d.example.com.yml", i+1))
 		check(t, os.WriteFile(file, []byte(strings.Replace(string(must[[]byte](t)(os.ReadFile(file))), "{listen", "{log-format: json, listen", 1)), 0o644))
 	}
-	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.9.0"))
+	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.10.0"))
 	must[string](t)(machines[1].Output(testContext(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && grep 'restarting to read the settings again' /var/lib/theseus/recent.log`))
 	if now := must[string](t)(machines[1].Property(testContext(t), "theseusd", "MainPID")); now != pid {
 		t.Errorf("the process was %s, and is %s", pid, now)
@@ -96,11 +96,11 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	}
 	check(t, json.Unmarshal([]byte(shown), &cluster))
 	for _, m := range cluster.Members {
-		if m.Version != "1.9.0" || !m.Ready {
+		if m.Version != "1.10.0" || !m.Ready {
 			t.Errorf("a member is %+v", m)
 		}
 	}
-	if len(cluster.Members) != 3 || cluster.Version != "1.9.0" {
+	if len(cluster.Members) != 3 || cluster.Version != "1.10.0" {
 		t.Errorf("the cluster is %s", shown)
 	}
 }
@@ -108,14 +108,14 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 const estateInventory = `theseus:
   hosts: {node1.example.com: , node2.example.com: {theseus_services: [/etc/idle.yaml]}}
   vars:
-    theseus_version: 1.8.0
+    theseus_version: 1.9.0
     theseus_files: "{{ inventory_dir }}/release"
     theseus_estate_file: "{{ inventory_dir }}/our estate.yaml"
 `
 
 func TestAnsible_EstateFile(t *testing.T) {
 	t.Parallel()
-	dir, env, machines := ansibleLab(t, "127.11.1.", 2, "1.8.0")
+	dir, env, machines := ansibleLab(t, "127.11.1.", 2, "1.9.0")
 	write := func(name, text string) { check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)) }
 	on := func(i int, script string) string {
 		return must[string](t)(machines[i].Output(testContext(t), "sh", "-ec", script))
@@ -156,20 +156,20 @@ func TestAnsible_EstateFile(t *testing.T) {
 // Debian's dnf stands in for that of Red Hat's family.
 func TestAnsible_InstallsRPM(t *testing.T) {
 	t.Parallel()
-	dir, env, machines := ansibleLab(t, "127.11.2.", 1, "1.8.0")
-	const rpm = "theseus-1.8.0-1.x86_64.rpm"
-	check(t, lab.CopyFile(filepath.Join(shipped(t, "1.8.0"), rpm), filepath.Join(dir, "release", rpm)))
+	dir, env, machines := ansibleLab(t, "127.11.2.", 1, "1.9.0")
+	const rpm = "theseus-1.9.0-1.x86_64.rpm"
+	check(t, lab.CopyFile(filepath.Join(shipped(t, "1.9.0"), rpm), filepath.Join(dir, "release", rpm)))
 	on := func(script string) string {
 		return must[string](t)(machines[0].Output(testContext(t), "sh", "-ec", script))
 	}
 	on(`apt-get update -qq; apt-get install -qq --no-install-recommends dnf rpm file; mkdir -p /etc/dnf/vars; echo 9 > /etc/dnf/vars/releasever
 		` + systemdForRPM)
-	const inventory = "theseus: {hosts: {node1.example.com: }, vars: {theseus_version: 1.8.0, theseus_files: '{{ inventory_dir }}/release'}}"
+	const inventory = "theseus: {hosts: {node1.example.com: }, vars: {theseus_version: 1.9.0, theseus_files: '{{ inventory_dir }}/release'}}"
 	check(t, os.WriteFile(filepath.Join(dir, "inventory.yml"), []byte(inventory), 0o644))
 	play := func() string {
 		return must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml"))
 	}
 	play()
-	wantWords(t, on("rpm --query theseus; systemctl is-active theseusd; ! dpkg-query --show theseus"), "theseus-1.8.0-1", "active")
+	wantWords(t, on("rpm --query theseus; systemctl is-active theseusd; ! dpkg-query --show theseus"), "theseus-1.9.0-1", "active")
 	wantWords(t, play(), "changed=0 ")
 }

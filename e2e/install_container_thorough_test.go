@@ -24,7 +24,7 @@ func TestContainerGuide_CommandsWork(t *testing.T) {
 	check(t, os.Symlink(filepath.Join(builder.Root(), "docs"), filepath.Join(dir, "docs")))
 	check(t, lab.CopyFile(filepath.Join(builder.Root(), "deploy/container/Dockerfile"), filepath.Join(dir, "Dockerfile")))
 	check(t, lab.CopyFile(key(t, "release")+".pub", filepath.Join(dir, "release.key.pub")))
-	for _, v := range []string{"1.8.0", "1.9.0"} {
+	for _, v := range []string{"1.9.0", "1.10.0"} {
 		check(t, os.Symlink(fullArchive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
 	}
 	env := append(podman(t, filepath.Join(dir, "podman")), "PATH="+binaries(t, v100)+":"+os.Getenv("PATH"), "HOME="+dir)

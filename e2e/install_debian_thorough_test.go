@@ -76,7 +76,7 @@ func (o operator) runs() string {
 
 func TestDeb_KeepsRunningBinary(t *testing.T) {
 	t.Parallel()
-	o := onDebian(t, "1.8.0", "1.9.0")
+	o := onDebian(t, "1.9.0", "1.10.0")
 	var session, removal string
 	for _, b := range blocksOf(t, filepath.Join(builder.Root(), "docs", installDeb)) {
 		if b.step == "Remove" {
@@ -86,15 +86,15 @@ func TestDeb_KeepsRunningBinary(t *testing.T) {
 		}
 	}
 	said := o.types(session)
-	if !strings.Contains(said, "1.8.0 -> 1.9.0") {
-		t.Error("the package of 1.9.0 has upgraded the member before its cluster did")
+	if !strings.Contains(said, "1.9.0 -> 1.10.0") {
+		t.Error("the package of 1.10.0 has upgraded the member before its cluster did")
 	}
-	newest := must[string](t)(lab.FileImage(filepath.Join(binaries(t, lab.Build{Version: "1.9.0"}), "theseusd")))
+	newest := must[string](t)(lab.FileImage(filepath.Join(binaries(t, lab.Build{Version: "1.10.0"}), "theseusd")))
 	pid := o.types("systemctl show theseusd --property MainPID --value")
 	for _, step := range []string{
-		"apt-get install -y --allow-downgrades ./theseus_1.8.0-1_amd64.deb",
+		"apt-get install -y --allow-downgrades ./theseus_1.9.0-1_amd64.deb",
 		"systemctl restart theseusd",
-		"apt-get remove -y theseus; [ ! -e /usr/bin/theseus ]; apt-get install -y ./theseus_1.8.0-1_amd64.deb; systemctl start theseusd",
+		"apt-get remove -y theseus; [ ! -e /usr/bin/theseus ]; apt-get install -y ./theseus_1.9.0-1_amd64.deb; systemctl start theseusd",
 	} {
 		o.types(step)
 		if got := o.runs(); got != newest {
@@ -117,8 +117,8 @@ func TestDeb_KeepsRunningBinary(t *testing.T) {
 
 func TestPackages_FollowDistroPolicy(t *testing.T) {
 	t.Parallel()
-	dir := shipped(t, "1.8.0")
-	out, err := lab.Output(testContext(t), dir, os.Environ(), "lintian", "--allow-root", "--fail-on", "error,warning", "theseus_1.8.0-1_amd64.deb")
+	dir := shipped(t, "1.9.0")
+	out, err := lab.Output(testContext(t), dir, os.Environ(), "lintian", "--allow-root", "--fail-on", "error,warning", "theseus_1.9.0-1_amd64.deb")
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -130,7 +130,7 @@ func TestPackages_FollowDistroPolicy(t *testing.T) {
 	}
 	_, err = lab.Output(testContext(t), "", os.Environ(), "cp", "--archive", debian(t), root)
 	check(t, err)
-	rpm("--install", "theseus-1.8.0-1.x86_64.rpm")
+	rpm("--install", "theseus-1.9.0-1.x86_64.rpm")
 	copyOf(t, filepath.Join(root, "usr/lib/theseus/theseusd"), filepath.Join(dir, "..", "theseusd"))
 	owner := must[os.FileInfo](t)(os.Stat(filepath.Join(root, "opt/theseus/bin"))).Sys().(*syscall.Stat_t).Uid
 	if users := string(must[[]byte](t)(os.ReadFile(filepath.Join(root, "etc/passwd")))); !strings.Contains(users, fmt.Sprintf("theseus:x:%d:", owner)) {

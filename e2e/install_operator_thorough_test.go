@@ -33,12 +33,12 @@ systemctl start --no-block etcd`
 // attempts fail.
 func TestInstallGuide_CommandsWork(t *testing.T) {
 	t.Parallel()
-	const tar, home = "theseus-1.8.0-linux-amd64", "export HOME=/root THESEUS_PROBATION=1s\n"
+	const tar, home = "theseus-1.9.0-linux-amd64", "export HOME=/root THESEUS_PROBATION=1s\n"
 	etcd := fromDebian(t, "etcd-server", "etcd-client")
 	nodes := connected(t, 3, debian(t, "etcd-server", "etcd-client"), map[string]string{
-		"theseus_1.8.0-1_amd64.deb":   filepath.Join(shipped(t, "1.8.0"), "theseus_1.8.0-1_amd64.deb"),
-		tar + ".tar.gz":               tarball(t, "1.8.0"),
-		lab.PlatformPackage("1.9.0"):  fullArchive(t, lab.Build{Version: "1.9.0"}),
+		"theseus_1.9.0-1_amd64.deb":   filepath.Join(shipped(t, "1.9.0"), "theseus_1.9.0-1_amd64.deb"),
+		tar + ".tar.gz":               tarball(t, "1.9.0"),
+		lab.PlatformPackage("1.10.0"): fullArchive(t, lab.Build{Version: "1.10.0"}),
 		filepath.Base(etcd.newest[0]): etcd.newest[0],
 		filepath.Base(etcd.newest[1]): etcd.newest[1],
 	})
@@ -89,7 +89,7 @@ func TestInstallGuide_CommandsWork(t *testing.T) {
 	}
 	first.types(home + `until [ "$(theseus service show etcd -o json | grep -c '"Healthy": true')" = 3 ]; do sleep 0.2; done` + "\n" + step[5] + step[6])
 
-	newest := must[string](t)(lab.FileImage(filepath.Join(binaries(t, lab.Build{Version: "1.9.0"}), "theseusd")))
+	newest := must[string](t)(lab.FileImage(filepath.Join(binaries(t, lab.Build{Version: "1.10.0"}), "theseusd")))
 	for i, node := range nodes {
 		node.types(`dpkg --fsys-tarfile etcd-server_*.deb | tar -xO ./usr/bin/etcd | cmp - /proc/$(systemctl show etcd --property MainPID --value)/exe`)
 		if got := node.runs(); got != newest {
@@ -107,15 +107,15 @@ func TestGoInstall(t *testing.T) {
 	must[string](t)(lab.Output(t.Context(), dir, env, "sh", "-ec", `git clone -q "$0" source
 		(cd source && go mod download)
 		export GOPROXY=file://$(go env GOMODCACHE)/cache/download GOMODCACHE=$PWD/modules
-		for v in 1.8.0 1.9.0; do git -C source tag -f v$v; done
-		for v in 1.8.0 1.9.0; do
+		for v in 1.9.0 1.10.0; do git -C source tag -f v$v; done
+		for v in 1.9.0 1.10.0; do
 			GOBIN=$PWD/$v go install github.com/theseusd/theseus/cmd/...@v$v
 			$v/theseusd --version | grep "^theseusd $v "
 		done
-		1.8.0/theseus package build --version 1.9.0 --bin "$1=1.9.0" --key "$2" -o next.zip`, builder.Root(), lab.Platform(), key(t, "release")))
-	tryDemo(t, dir+"/1.8.0")
-	c := newCluster(t, func(p *lab.Plan) { p.Bin = dir + "/1.8.0" })
-	endsAs(t, upgradedWith(t, c, dir+"/next.zip", noProbation), model.OutcomeCompleted, "1.9.0")
+		1.9.0/theseus package build --version 1.10.0 --bin "$1=1.10.0" --key "$2" -o next.zip`, builder.Root(), lab.Platform(), key(t, "release")))
+	tryDemo(t, dir+"/1.9.0")
+	c := newCluster(t, func(p *lab.Plan) { p.Bin = dir + "/1.9.0" })
+	endsAs(t, upgradedWith(t, c, dir+"/next.zip", noProbation), model.OutcomeCompleted, "1.10.0")
 }
 
 // tarball returns the published tar.gz of a version.

@@ -21,9 +21,9 @@ func TestPublish_Reproducible(t *testing.T) {
 	for _, cache := range []string{"", "GOCACHE=" + t.TempDir()} {
 		dir := sourceCopy(t)
 		_, err := lab.Output(t.Context(), dir, append(os.Environ(), cache), "make", "--no-print-directory", "release",
-			"VERSION=1.8.0", "BIN=bin/1.8.0", "KEY="+key(t, "release"), "SOURCE_DATE_EPOCH=1", "ARCHES="+runtime.GOARCH, "SBOM=")
+			"VERSION=1.9.0", "BIN=bin/1.9.0", "KEY="+key(t, "release"), "SOURCE_DATE_EPOCH=1", "ARCHES="+runtime.GOARCH, "SBOM=")
 		check(t, err)
-		sums = append(sums, string(must[[]byte](t)(os.ReadFile(filepath.Join(dir, "bin/1.8.0/release/SHA256SUMS")))))
+		sums = append(sums, string(must[[]byte](t)(os.ReadFile(filepath.Join(dir, "bin/1.9.0/release/SHA256SUMS")))))
 	}
 	if diff := cmp.Diff(sums[0], sums[1]); diff != "" {
 		t.Errorf("the second build has different files: %s", diff)

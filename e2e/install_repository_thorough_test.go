@@ -73,7 +73,7 @@ func maintainer(t *testing.T) (g gnupg, fingerprint string) {
 func newRelease(t *testing.T, bin, umask string) error {
 	t.Helper()
 	g, fingerprint := maintainer(t)
-	_, err := lab.Output(t.Context(), sourceCopy(t), g.env(), "sh", "-c", `umask "$0"; exec make release "$@"`, umask, "VERSION=1.8.0",
+	_, err := lab.Output(t.Context(), sourceCopy(t), g.env(), "sh", "-c", `umask "$0"; exec make release "$@"`, umask, "VERSION=1.9.0",
 		"BIN="+bin, "KEY="+key(t, "release"), "APT_KEY="+fingerprint, "APT_URL="+repositoryURL, fmt.Sprint("SOURCE_DATE_EPOCH=", firstCommit))
 	return err
 }
@@ -102,8 +102,8 @@ func TestRelease_SBOMDescribesBinary(t *testing.T) {
 		bin := unpackedRelease(t, arch)
 		for _, program := range []string{"theseus", "theseusd"} {
 			sum := strings.TrimPrefix(must[string](t)(lab.FileImage(filepath.Join(bin, program))), "sha256:")
-			sbom := must[[]byte](t)(os.ReadFile(filepath.Join(dir, program+"-1.8.0-linux-"+arch+".cdx.json")))
-			wantWords(t, string(sbom), sum, `"v1.8.0"`, `"`+arch+`"`, "pkg:golang/golang.org/x/crypto@", "pkg:golang/std@")
+			sbom := must[[]byte](t)(os.ReadFile(filepath.Join(dir, program+"-1.9.0-linux-"+arch+".cdx.json")))
+			wantWords(t, string(sbom), sum, `"v1.9.0"`, `"`+arch+`"`, "pkg:golang/golang.org/x/crypto@", "pkg:golang/std@")
 		}
 	}
 }
@@ -111,7 +111,7 @@ func TestRelease_SBOMDescribesBinary(t *testing.T) {
 // unpackedRelease returns the directory of the unpacked tar.gz of an architecture.
 func unpackedRelease(t *testing.T, arch string) string {
 	t.Helper()
-	dir, name := t.TempDir(), "theseus-1.8.0-linux-"+arch
+	dir, name := t.TempDir(), "theseus-1.9.0-linux-"+arch
 	must[string](t)(lab.Output(t.Context(), dir, nil, "tar", "-xzf", filepath.Join(sharedRelease(t), "release", name+".tar.gz")))
 	return filepath.Join(dir, name)
 }
@@ -129,7 +129,7 @@ func TestRelease_Arm64Answers(t *testing.T) {
 	})
 	env := c.Environment(c.Members[0])
 	out := must[string](t)(lab.Output(testContext(t), "", env, "qemu-aarch64", filepath.Join(bin, "theseus"), "info", "get", "-o", "json"))
-	wantWords(t, out, "1.8.0", "arm64")
+	wantWords(t, out, "1.9.0", "arm64")
 }
 
 func TestRelease_UnusableAptKey(t *testing.T) {
@@ -169,7 +169,7 @@ func laterRepositories(t *testing.T, dir string) {
 	g.at(3, "--quick-set-expire", first, "60y")
 	second := g.newKey(3, "second", "60y")
 	for i, r := range []struct{ name, keys string }{{"both", first + " " + second}, {"second", second}} {
-		env := g.env("APT_KEY="+r.keys, "APT_URL="+repositoryURL, "ARCHES="+runtime.GOARCH, fmt.Sprint("VERSION=1.8.", i+1),
+		env := g.env("APT_KEY="+r.keys, "APT_URL="+repositoryURL, "ARCHES="+runtime.GOARCH, fmt.Sprint("VERSION=1.9.", i+1),
 			fmt.Sprint("SOURCE_DATE_EPOCH=", firstCommit+(2+2*i)*day))
 		must[string](t)(lab.Output(t.Context(), builder.Root(), env, "make", "--eval", "later: ; $(apt-repository) write $(FROM) $(TO)",
 			"later", "FROM="+t.TempDir(), "TO="+filepath.Join(dir, r.name)))
@@ -206,8 +206,8 @@ func checkAptInstall(t *testing.T, o operator) {
 	o.types("apt-get install -y ./apt-repository/theseus-archive-keyring.deb")
 	wantWords(t, o.types("apt-cache policy theseus"), "Candidate: (none)")
 	o.types(serve("apt-repository") + "; apt-get install -y theseus")
-	wantWords(t, o.types("dpkg-query --show theseus"), "1:1.8.0-1")
-	wantWords(t, o.types("cd /root; export HOME=/root; theseus setup --advertise 127.0.0.1 >/dev/null; theseus status -o table"), "1.8.0")
+	wantWords(t, o.types("dpkg-query --show theseus"), "1:1.9.0-1")
+	wantWords(t, o.types("cd /root; export HOME=/root; theseus setup --advertise 127.0.0.1 >/dev/null; theseus status -o table"), "1.9.0")
 }
 
 // A patch installs the renewed keyring. The script of `make patch-machine` runs that patch.
@@ -216,8 +216,8 @@ func checkKeyRenewal(t *testing.T, o operator) {
 	wantWords(t, o.types("if { "+serve("second")+"; }; then exit 1; fi"), "InRelease")
 	o.types(serve("both"))
 	const patch = "HOME=/root ./patch apt-repository/pool"
-	wantWords(t, o.types(patch), "every pending update:\ntheseus-archive-keyring [1.8.0-1] (1.8.1-1")
+	wantWords(t, o.types(patch), "every pending update:\ntheseus-archive-keyring [1.9.0-1] (1.9.1-1")
 	wantWords(t, o.types("if "+patch+"; then exit 1; fi"), "no update is pending")
 	o.types(serve("second") + "; apt-get upgrade -y")
-	wantWords(t, o.types("dpkg-query --show theseus-archive-keyring"), "1.8.2-1")
+	wantWords(t, o.types("dpkg-query --show theseus-archive-keyring"), "1.9.2-1")
 }

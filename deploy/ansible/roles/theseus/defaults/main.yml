@@ -1,5 +1,5 @@
 # The release to install, or to upgrade to, and the directory on the controller that has its files.
-# theseus_version: 1.8.0
+# theseus_version: 1.9.0
 theseus_files: "{{ playbook_dir }}"
 
 # The public key that packages must be signed with, on the controller.

@@ -3,7 +3,7 @@
   register: theseus_architecture
   changed_when: false
 
-# Debian writes the pre-release 1.8.0-rc.1 as 1.8.0~rc.1.
+# Debian writes the pre-release 1.9.0-rc.1 as 1.9.0~rc.1.
 - name: Copy the Debian package
   ansible.builtin.copy:
     src: "{{ theseus_files }}/theseus_{{ theseus_version | replace('-', '~', 1) }}-1_{{ theseus_architecture.stdout }}.deb"
