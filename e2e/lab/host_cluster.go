@@ -34,7 +34,7 @@ func (n *Network) SetUpTheseus(ctx context.Context, bin string) (password string
 		if i >= 2 {
 			options += " --role observer"
 		}
-		if _, err := h.Run(ctx, install+join+options+"\n"+n.AfterJoin); err != nil {
+		if _, err := h.Run(ctx, install+join+options); err != nil {
 			return "", err
 		}
 	}

@@ -24,9 +24,7 @@ type Network struct {
 	Shared string  // a directory that all hosts can write to
 	// Firmware is how long a rebooting host stays off the network before it boots.
 	Firmware time.Duration
-	// AfterJoin is a script that SetUpTheseus runs on each host but the first.
-	AfterJoin string
-	bridge    namespace
+	bridge   namespace
 }
 
 // BootNetwork boots hosts below dir, on overlays of root, which comes from HostRoot. The name of dir must be

@@ -68,7 +68,6 @@ func TestProcess_ReadsProcStats(t *testing.T) {
 			t.Errorf("%s is empty", field)
 		}
 	}
-	must[int64](t)(p.IO("write_bytes"))
 	must[int64](t)(p.CPU())
 	if _, err := p.Status("Nonsense"); err == nil {
 		t.Error("a field that does not exist was read")

@@ -65,19 +65,9 @@ func (p Process) Serves() bool {
 func (p Process) Image() (string, error) { return FileImage(procPath(p.PID, "exe")) }
 
 // Status returns a field of /proc/PID/status, such as CapEff or RssAnon.
-func (p Process) Status(field string) (string, error) { return p.field("status", field) }
-
-// IO returns a counter of /proc/PID/io, such as write_bytes.
-func (p Process) IO(field string) (int64, error) {
-	value, err := p.field("io", field)
-	if err != nil {
-		return 0, err
-	}
-	return strconv.ParseInt(value, 10, 64)
-}
-
-func (p Process) field(file, name string) (string, error) {
-	raw, err := os.ReadFile(procPath(p.PID, file))
+func (p Process) Status(name string) (string, error) {
+	path := procPath(p.PID, "status")
+	raw, err := os.ReadFile(path)
 	if err != nil {
 		return "", err
 	}
@@ -86,7 +76,7 @@ func (p Process) field(file, name string) (string, error) {
 			return strings.TrimSpace(value), nil
 		}
 	}
-	return "", fmt.Errorf("%s has no %s", procPath(p.PID, file), name)
+	return "", fmt.Errorf("%s has no %s", path, name)
 }
 
 // Ended reports whether p has closed all files, and so released its lock on the data directory. Its
