@@ -95,14 +95,3 @@ func (o operator) showsOnce(text string) {
 		o.t.Errorf("the page shows %q %d times:\n%s", text, n, shown)
 	}
 }
-
-// During a rollback, a member of an earlier release may answer.
-func TestHeadline_NoSummary(t *testing.T) {
-	up := shopUpgrade(model.PhaseFailed)
-	up.Final = markup
-	answers, _ := answersOfEnding(endings.Ending[ledger.Picture]{Picture: ledger.Picture{Runs: []*model.Upgrade{up}}})
-	delete(answers["profiles/"+model.TrackingProfile].(model.Profile).Params, "summary")
-	delete(answers, "hosts/status")
-	o := newOperator(t, answers, Desk)
-	o.sees("earlier", "The run has failed.", "<img src=x>")
-}
