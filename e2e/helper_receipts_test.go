@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -37,7 +38,7 @@ func checkReceipt(t *testing.T, c *lab.Cluster, seen lab.Tallies) {
 	}
 	for _, m := range r.Members {
 		its := seen.Of(c.Named(m.Name).API)
-		if m.Probes == 0 || m.Failed != its.Failed() || len(m.Ran) != 2 || m.Ran[0].Version != v100.Version || m.Ran[1].Version != v110.Version {
+		if m.Probes == 0 || m.Failed != its.Failed() || len(m.Ran) != 2 || m.Ran[0].Version != v100.Version || m.Ran[1].Version != thisBuild.Version {
 			t.Errorf("the receipt for %s is %+v, and %d of the clients' requests failed", m.Name, m, its.Failed())
 		}
 		t.Logf("%s: members saw it out for %s, and a stall of %s; clients a gap of %s, and a stall of %s", m.Name, m.Out, m.Stall, its.LongestGap(), its.LongestStall())
@@ -73,6 +74,11 @@ func checkCompletedStatus(t *testing.T, s lab.Status) {
 		var steps []string
 		for _, one := range n.Steps {
 			steps = append(steps, one.Step)
+		}
+		// A busy machine can cause an election at any time. Its winner gives up its turn, and begins again.
+		elections := strings.Count(strings.Join(s.Transcript, "\n"), n.Name+": waiting: elected leader after its claim")
+		for range elections {
+			steps = steps[slices.Index(steps, "waiting")+1:]
 		}
 		if want := []string{"claimed", "draining", "leaving", "probation", "done"}; !slices.Equal(steps, want) {
 			t.Errorf("%s went through %q, want %q", n.Name, steps, want)

@@ -189,7 +189,7 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	}
 	unstageNow(t, c)
 
-	endsAs(t, upgraded(t, c, v110, noProbation), model.OutcomeCompleted)
+	endsAs(t, upgraded(t, c, thisBuild, noProbation), model.OutcomeCompleted)
 	check(t, c.AwaitService(ctx, "kv", 3))
 }
 
