@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"testing"
@@ -22,9 +23,11 @@ const (
 	runLimit   = 15 * time.Minute
 )
 
-// TestMain avoids the two main costs: garbage collections of a tiny heap, and syncs of the agents' journals.
+// TestMain avoids the main costs: garbage collections of a tiny heap, syncs of the agents' journals, and wake-ups of a
+// second thread, which gains nothing because the goroutines take turns.
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800)
+	debug.SetGCPercent(1600)
+	runtime.GOMAXPROCS(1)
 	if dir, err := os.MkdirTemp("/dev/shm", "theseus-simulation-"); err == nil {
 		defer os.RemoveAll(dir)
 		os.Setenv("TMPDIR", dir)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -35,7 +34,6 @@ func TestYear_Sweep(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the goroutines take turns, so a second thread only costs wake-ups
 	for seed := *firstYear; seed < *firstYear+*yearSeeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			trace := inYear(t, seed, (*year).improvise)

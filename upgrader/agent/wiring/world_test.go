@@ -2,6 +2,7 @@ package wiring_test
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -38,6 +39,12 @@ type world struct {
 	noQuorum  bool
 	story     []event
 	hooks     map[string]func()
+}
+
+// TestMain uses one thread. The goroutines of a world mostly take turns, so a second one only costs wake-ups.
+func TestMain(m *testing.M) {
+	runtime.GOMAXPROCS(1)
+	m.Run()
 }
 
 // run calls inWorld in a subtest.
