@@ -18,7 +18,7 @@ type document struct {
 	before string // setup that the page assumes
 }
 
-// The quickstart starts its own cluster, which serviceWalk uses too. TestHosts_Undo runs undoWalk.
+// The quickstart starts its own cluster, which serviceWalk uses too.
 // The other pages need test machines, so only `make thorough` runs them.
 const (
 	quickstart     = "tutorials/quickstart.md"

@@ -302,3 +302,26 @@ func (l hostLab) curl(path string, args ...string) json.RawMessage {
 	line = append(append(line, args...), "https://"+l.Hosts[0].IP+":8092"+path)
 	return json.RawMessage(must[string](l.t)(lab.Output(testContext(l.t), "/", nil, line[0], line[1:]...)))
 }
+
+// awaitOn waits until a script succeeds on a host, which may be rebooting.
+func (l hostLab) awaitOn(h *lab.Host, script string) {
+	l.t.Helper()
+	l.await(script, func() (bool, error) {
+		time.Sleep(4 * lab.LookEvery) // the hosts need the CPU
+		_, err := h.Run(testContext(l.t), script)
+		return err == nil, err
+	})
+}
+
+func unwrapped(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+func (l hostLab) wantWithheld(packages ...string) {
+	l.t.Helper()
+	var got []string
+	for _, w := range must[[]model.Withheld](l.t)(askHosts[[]model.Withheld](l, "/api/v3/hosts/withheld")) {
+		got = append(got, w.Package)
+	}
+	if !slices.Equal(got, packages) {
+		l.t.Fatalf("withheld: %q, want %q\n%s", got, packages, l.theseus(0, "host withhold"))
+	}
+}

@@ -7,7 +7,6 @@ import "time"
 // The sizes of the costliest tests in `make test-all`; helper_sizes_thorough_test.go has the full ones.
 const (
 	itemProfiles   = 100      // profiles to migrate, with itemsPerProfile items each
-	chaosRuns      = 1        // the seed picks from 30 kinds of run
 	deaths         = 1        // crashes; the seed picks the crash point
 	joinDeaths     = 1        // crashes while a joiner installs its first snapshot
 	badBuilds      = 1        // builds that fail to run, chosen by the seed

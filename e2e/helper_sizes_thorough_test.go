@@ -7,7 +7,6 @@ import "github.com/theseusd/theseus/e2e/lab"
 // The test sizes in `make thorough`.
 const (
 	itemProfiles   = 1000
-	chaosRuns      = 30  // one of each kind
 	deaths         = 13  // one at each crash point
 	joinDeaths     = 100 // all
 	badBuilds      = 6   // all

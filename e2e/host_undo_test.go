@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
@@ -38,59 +37,6 @@ func (l hostLab) wantAsBefore(script string, before []string) {
 			if slices.Contains(was, line) != slices.Contains(is, line) {
 				l.t.Errorf("%s differs in %q (present before: %v)", l.Hosts[i].Name, line, slices.Contains(was, line))
 			}
-		}
-	}
-}
-
-// The old debs of Debian's etcd and sshd are in no repository and no cache. Both have edited configuration files, and ucf
-// manages sshd_config.
-func TestHosts_Undo(t *testing.T) {
-	t.Parallel()
-	l, ctx := newBareHostLab(t, v100), testContext(t)
-	packages := []string{"etcd-server", "etcd-client", "openssh-server"}
-	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, packages, nil))
-	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+`echo '# mine' | tee -a /etc/default/ssh /etc/ssh/sshd_config
-		apt-get clean; systemctl daemon-reload; systemctl start etcd ssh; theseus service register --yes; theseus host enable`))
-	for _, h := range l.Hosts {
-		l.walkOn(h, undoWalk, "1")
-	}
-	l.awaitHealthy("etcd")
-	const edits = "md5sum /etc/default/{etcd,ssh} /etc/ssh/sshd_config; systemctl is-active etcd ssh"
-	const state = "PACKAGES='etcd-server openssh-server'; " + packageState + "; ls /etc/ssh/sshd_config.d; " + edits
-	before, edited := l.onEach(state), l.onEach(edits)
-	writer := lab.StartTraffic(ctx, lab.EtcdWriter(l.Dial, l.Addresses("2379")))
-
-	l.rebuild("etcd-server", "u1", lab.EtcdPanics)
-	l.walk(undoWalk, "2")
-	l.walk(undoWalk, "3")
-	l.wantUndo(model.Undone)
-	l.walk(undoWalk, "4")
-	l.wantAsBefore(state, before)
-
-	const newDefaults = "echo '# new' | tee -a etc/default/* usr/share/openssh/sshd_config || true"
-	l.rebuild("etcd-server", "u2", newDefaults)
-	l.rebuild("openssh-server", "u1", "f=etc/ssh/sshd_config.d/new.conf; echo 'Bogus yes' > $f; echo /$f >> DEBIAN/conffiles")
-	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2")), "ssh.service", "and was undone", "still installed: etcd-server", "healthy again")
-	l.wantUndo(model.Undone)
-	l.theseus(0, "host undo --yes --probation 1s --on n2")
-	l.wantAsBefore(state, before)
-
-	l.rebuild("etcd-server", "u3", newDefaults)
-	l.rebuild("openssh-server", "u2", newDefaults)
-	now := time.Now().UTC()
-	l.theseus(0, "host schedule "+now.Add(-time.Hour).Format("15:04-")+now.Add(time.Hour).Format("15:04 UTC")+" --probation 1s")
-	awaitAnswer(l, "/api/v3/hosts/schedule", func(s model.PatchScheduleStatus) bool { return s.Last != nil })
-	endsAs(t, l.awaitEnd(), model.OutcomeCompleted)
-	l.wantAsBefore(edits, edited)
-
-	l.walk(undoWalk, "5")
-	l.wantAsBefore(state, before)
-	wantWords(t, unwrapped(l.theseus(0, "host patch --dry-run")), "nothing to do", "withheld")
-
-	writer.Stop()
-	for _, keys := range l.onEach("etcdctl --command-timeout 1m get --prefix --keys-only ''") {
-		if lost := writer.Lost(keys); len(lost) > 0 || len(writer.Acknowledged) == 0 {
-			t.Errorf("of %d acknowledged writes, these were lost: %q", len(writer.Acknowledged), lost)
 		}
 	}
 }

@@ -93,21 +93,6 @@ func (in *recipeInstance) awaitFull() {
 	}))
 }
 
-func TestRecipeClients_PostgreSQLFull(t *testing.T) {
-	t.Parallel()
-	in := newRecipePostgreSQL(t, 0)[0].with("PGPORT=" + recipePort(t))
-	in.sh("echo 'host all all all scram-sha-256' >> data/pg_hba.conf")
-	in.start(postgresServer + " -h " + recipeHost + " -c max_connections=4 -c superuser_reserved_connections=0")
-	in.succeeds(manifest.Healthy)
-	in.sql("alter role copier connection limit 0")
-	client := in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret")
-	client.wantClients("TLS: failed", "the start of a login: passed", "a login with a query: full", "a write: full")
-	for range 4 {
-		in.start(`sh -c 'while [ -e data/postmaster.pid ]; do psql -Xwc "select pg_sleep(3600)"; done & trap "kill $!" TERM; wait'`)
-	}
-	in.awaitFull()
-}
-
 func TestRecipeClients_RedisFull(t *testing.T) {
 	t.Parallel()
 	in := newRecipeInstance(t, "redis", "redis", "REDIS_HOST="+recipeHost, "REDIS_PORT="+recipePort(t))

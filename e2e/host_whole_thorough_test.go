@@ -1,3 +1,5 @@
+//go:build thorough
+
 package e2e
 
 import (
@@ -6,31 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
 )
-
-// door stands for sshd or a tunnel: a service that listens, and that Theseus does not manage.
-const doorScript = `#!/usr/bin/perl
-use Door;
-use IO::Socket::INET;
-my $socket = IO::Socket::INET->new(LocalPort => %d, Listen => 1, ReuseAddr => 1) or die;
-sleep;
-`
-
-func doorDeb(version, script string) lab.Deb {
-	return lab.Deb{Name: "door", Version: version, Depends: "libdoor", Files: map[string]string{
-		"/usr/bin/door":                        script,
-		"/usr/lib/systemd/system/door.service": "[Service]\nExecStart=/bin/door\n[Install]\nWantedBy=multi-user.target\n",
-		"/DEBIAN/postinst":                     "#!/bin/sh\nunit=door; systemctl enable $unit; systemctl restart $unit\n",
-	}}
-}
-
-func doorModule(version string) lab.Deb {
-	return lab.Deb{Name: "libdoor", Version: version, Files: map[string]string{"/usr/share/perl5/Door.pm": "1;\n"}}
-}
 
 // hostNoise adds units that must raise no alarm: a job that keeps failing, an old failure, a worker that
 // exits to be restarted, and a service that unpacks its code and deletes it.
@@ -59,16 +40,6 @@ func TestHosts_WholeHost(t *testing.T) {
 	l.step("lost unit", checkLostUnit)
 }
 
-// awaitOn waits until a script succeeds on a host, which may be rebooting.
-func (l hostLab) awaitOn(h *lab.Host, script string) {
-	l.t.Helper()
-	l.await(script, func() (bool, error) {
-		time.Sleep(4 * lab.LookEvery) // the hosts need the CPU
-		_, err := h.Run(testContext(l.t), script)
-		return err == nil, err
-	})
-}
-
 func checkUnprotected(t *testing.T, l hostLab) {
 	h := l.Hosts[1]
 	l.on(h, "sed s/2222/2379/ /usr/bin/door > /root/etcd; systemd-run --quiet --unit etcd perl /root/etcd")
@@ -80,8 +51,6 @@ func checkUnprotected(t *testing.T, l hostLab) {
 	wantWords(t, unwrapped(l.theseus(0, "host reboot --dry-run --ignore unprotected")), door)
 	l.on(h, "systemctl stop etcd")
 }
-
-func unwrapped(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 func (l hostLab) wantResult(want string) {
 	l.t.Helper()

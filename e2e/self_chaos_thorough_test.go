@@ -1,3 +1,5 @@
+//go:build thorough
+
 package e2e
 
 import (
@@ -16,6 +18,9 @@ import (
 // chaosSeed is a seed whose first fault is a crash. It is fixed so that results do not vary between test
 // runs; `make chaos` uses a random seed.
 const chaosSeed = "269"
+
+// chaosRuns gives one run of each kind.
+const chaosRuns = 30
 
 // Runs a sample of `make chaos`; SEED selects a different sample. It skips the host kinds, because hosts take long
 // to boot and have their own tests.

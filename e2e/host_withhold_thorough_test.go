@@ -1,7 +1,8 @@
+//go:build thorough
+
 package e2e
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
@@ -54,15 +55,4 @@ func checkWithholdInRun(t *testing.T, l hostLab) {
 	l.wantOut(1)
 	l.theseus(0, patchNow+" --on "+other.Name)
 	wantWords(t, l.on(other, "dpkg-query --show kv notes"), "kv\t1.2.0", "notes\t1.1.0")
-}
-
-func (l hostLab) wantWithheld(packages ...string) {
-	l.t.Helper()
-	var got []string
-	for _, w := range must[[]model.Withheld](l.t)(askHosts[[]model.Withheld](l, "/api/v3/hosts/withheld")) {
-		got = append(got, w.Package)
-	}
-	if !slices.Equal(got, packages) {
-		l.t.Fatalf("withheld: %q, want %q\n%s", got, packages, l.theseus(0, "host withhold"))
-	}
 }

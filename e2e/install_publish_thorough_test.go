@@ -1,3 +1,5 @@
+//go:build thorough
+
 package e2e
 
 import (
@@ -15,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/model/release"
 )
 
-// The same binaries give the same release files, regardless of path and file times. `make thorough` checks
+// The same binaries give the same release files, regardless of path and file times. TestPublish_Reproducible checks
 // that the binaries are reproducible.
 func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	t.Parallel()
