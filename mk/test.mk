@@ -16,9 +16,9 @@ test: $(if $(root),,test-packages)
 	@umask 022; $(call run-groups,$(if $(root),-partial)) $(if $(STRICT),unit-race) unit-plain e2e-stories unit-simulator
 	@echo "make test-all adds the race detector, lint, the sweeps, the tests of apt and dnf, and the other end-to-end tests"
 
-# The second list only computes, and uses the CPUs while the end-to-end tests wait.
+# The other two lists only compute, and use the CPUs while the end-to-end tests wait.
 test-rest: packages
-	@$(run-groups) e2e-tests lint,unit-era,unit-sweeps,unit-crashes
+	@$(run-groups) e2e-tests lint unit-sweeps,unit-crashes,unit-era
 
 test-all:
 	@$(MAKE) --no-print-directory --keep-going -j1 test test-rest STRICT=1
