@@ -20,7 +20,7 @@ shop_adopt() { theseus service adopt shop.zip --trusted-key release.key.pub --ye
 shop_ships() {
 	await 'theseus service show shop -o json | grep -q "\"Healthy\": *true"'
 	shop_build 1.0.1; theseus system upgrade shop.zip --probation 0s >/dev/null 2>&1; shop_reads upgraded; ls /srv/shop/
-	theseus system upgrade rollback >/dev/null 2>&1; await 'status | grep -q "^status *rolled"'; shop_reads back
+	theseus system upgrade rollback shop >/dev/null 2>&1; await 'status | grep -q "^status *rolled"'; shop_reads back
 }
 shop_runs() { shop_build 1.0.0; cp -r shop /srv/shop; systemctl start shop; shop_reads started; }
 theseus service release shop >/dev/null 2>&1 || true
