@@ -57,10 +57,9 @@ directories = sed 's,/[^/]*$$,,' | sort -u
 sources = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
 tested  = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
 
-# The race detector takes two to five times the CPU. So unit-race has the packages that serve requests and replicate the
-# log, and make thorough has all others.
-raced = $(filter ./api% ./cluster% ./store ./store/blob ./store/boltfile ./store/logtail ./store/raftlog ./internal/graceful \
-	./upgrader ./upgrader/drive ./upgrader/jobs ./upgrader/stage ./host/helper,$(tested))
+# The race detector takes two to five times the CPU, and compiles everything again. So unit-race has the packages that
+# replicate and store the log, and make thorough has all others.
+raced = $(filter ./cluster% ./store ./store/blob ./store/boltfile ./store/logtail ./store/raftlog ./internal/graceful,$(tested))
 
 # These packages only compute, and the race detector would slow them down the most.
 arithmetic = $(addprefix crypto/internal/fips140/,bigmod edwards25519/field mlkem) golang.org/x/crypto/argon2 compress/flate
@@ -74,15 +73,15 @@ race-test = CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(unit) -p 4 -rac
 unit-race:
 	$(race-test) -json $(filter $(raced),$(longest)) $(raced)
 
-# The tests that unit-plain leaves to unit-sweeps, and their packages. TestReal* start apt or dnf thousands of times.
-slow      = ($(shell $(call names,!race))|TestReal.*)
+# The tests that unit-plain leaves to unit-sweeps, and their packages. TestReal* start apt or dnf thousands of
+# times, and TestCanary_RollbackTest links the daemon for each of its cases.
+slow      = ($(shell $(call names,!race))|TestReal.*|TestCanary_RollbackTest)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/simulation
 long-simulations = ^TestStress|^TestYear|_Sweep$$
 
-# TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it.
 unit-plain:
-	$(GO) test $(unit) -p 4 -skip '^($(slow)|TestCanary_RollbackTest)$$' \
+	$(GO) test $(unit) -p 4 -skip '^$(slow)$$' \
 		-json $(filter-out $(simulator) $(if $(STRICT),$(raced)),$(longest) $(tested))
 
 unit-simulator:
@@ -91,9 +90,9 @@ unit-simulator:
 unit-era:
 	$(GO) test $(unit) -tags fault,era -run Conversion -json ./store/fsm
 
-# RAPID_CHECKS is the number of random cases per property.
+# RAPID_CHECKS is the number of random cases per property. Each start of dnf takes a second, so make thorough has its tests.
 unit-sweeps:
-	RAPID_CHECKS=25 $(GO) test $(unit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
+	RAPID_CHECKS=25 $(GO) test $(unit) -run '^$(slow)$$' -skip '^TestRealDnf' -json $(filter-out $(simulator),$(with-slow))
 	$(GO) test $(unit) -run '$(long-simulations)' -json $(simulator)
 
 unit-crashes:
