@@ -13,12 +13,12 @@ shared-packages = ./cmd/theseusd ./cmd/theseus ./e2e/lab
 # With STRICT=1 the packages in `raced` run under the race detector instead, and the simulator judges every command.
 test: $(if $(root),,test-packages)
 	@$(compile) $(shared-packages)
-	@umask 022; $(call run-groups,$(if $(root),-partial)) $(if $(STRICT),unit-race) unit-plain e2e-stories unit-simulator
-	@echo "make test-all adds the race detector, lint, the sweeps, the tests of apt and dnf, and the other end-to-end tests"
+	@umask 022; $(call run-groups,$(if $(root),-partial)) unit-plain e2e-stories$(if $(STRICT),$(comma)unit-race) unit-simulator
+	@echo "make test-all adds lint, the sweeps, the tests of apt, and the other end-to-end tests"
 
-# The other two lists only compute, and use the CPUs while the end-to-end tests wait.
+# The end-to-end tests run alone. Beside other work their clients starve, and their members poll for longer.
 test-rest: packages
-	@$(run-groups) e2e-tests lint unit-sweeps,unit-crashes,unit-era
+	@$(run-groups) lint,unit-crashes,unit-era unit-sweeps; first=$$?; $(run-groups) e2e-tests && exit $$first
 
 test-all:
 	@$(MAKE) --no-print-directory --keep-going -j1 test test-rest STRICT=1
