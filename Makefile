@@ -1,11 +1,11 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
 # make demo-hosts   as root on Debian 12 or 13: two etcd clusters are patched and rebooted, and a bad update is undone; KEEP=1 leaves them running
 # make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try with curl or in the browser
-# make test         unit tests, the simulator, and one end-to-end story for each job; without root it names what it leaves out
-# make test-all     make test, then make test-rest: lint, the race detector, sweeps, real apt and dnf, and the other end-to-end tests; needs root
+# make test         [STRICT=1]: unit tests, the simulator, and an upgrade of Theseus and of a service; without root it names what it leaves out
+# make test-all     make test STRICT=1, then make test-rest: lint, sweeps, the real apt, and an end-to-end test of each feature; needs root
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
-# make thorough     end-to-end tests at full size; takes hours, and downloads from Debian and, with micromamba, conda-forge
+# make thorough     [PART=n]: all tests at full size, or one part of them; downloads from Debian and, with micromamba, conda-forge
 # make release      VERSION=x.y.z [KEY=file] [BIN=dir] [ARCHES=amd64] [SBOM=]: both binaries, and the published files in BIN/release
 #                   With APT_KEY=fingerprint APT_URL=url, also a signed apt repository in BIN/apt-repository
 # make deb, rpm     VERSION=x.y.z [BIN=dir] [ARCHES=arm64]: a Debian or RPM package in BIN/release
