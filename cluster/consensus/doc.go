@@ -25,7 +25,8 @@
 //   - backs off for up to 10 s after failed appends (followers.go);
 //   - never times out a transfer to a busy follower, and refuses writes in a transfer until one more append has
 //     returned (transfer.go);
-//   - lets a heartbeat undo a request to stand for election (receive.go);
+//   - handles heartbeats beside its main loop, so a deposed leader can append with its successor's term, and a
+//     request to stand for election can be undone (receive.go);
 //   - fixes the leader's lease at the start (lease.go);
 //   - loses a vote request, or pauses after an append, on a pooled connection that the peer has closed (transport.go).
 package consensus

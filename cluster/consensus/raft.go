@@ -54,8 +54,9 @@ type Raft struct {
 	outbound  links                  // by address
 	vouched   atomic.Pointer[string] // the leader's ID, as reported by another member
 
-	inbox      chan raft.RPC   // requests for the local Raft
-	role       chan struct{}   // capacity 1; see lockRole
+	inbox    chan raft.RPC                   // requests for the local Raft
+	answered chan *raft.AppendEntriesRequest // capacity 1; a heartbeat that is answered, and not yet in the inbox
+
 	resized    chan struct{}   // capacity 1; signals a change of the configuration
 	ended      chan struct{}   // closed when raft has ended
 	started    chan struct{}   // closed once the field raft is set
@@ -71,7 +72,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 		c.Disk = c.Store.Log()
 	}
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(lifetime, c.Disk, c.Dir, c.Barred, c.Store),
-		Contact: newContact(), Chunks: newChunkCodec(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
+		Contact: newContact(), Chunks: newChunkCodec(c.Store), inbox: make(chan raft.RPC), answered: make(chan *raft.AppendEntriesRequest, 1),
 		resized: make(chan struct{}, 1), ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
 	r.feed = newFeed(r.configuration)
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal

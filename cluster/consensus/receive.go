@@ -17,18 +17,28 @@ func (t transport) Consumer() <-chan raft.RPC { return t.of.inbox }
 
 // run passes requests to Raft until Raft has shut down.
 func (r receiver) run(from <-chan raft.RPC) {
-	select {
-	case <-r.started:
-	case <-r.ended:
+	if !r.awaitStart() {
 		return
 	}
 	for {
 		select {
 		case rpc := <-from:
 			rpc.RespChan <- r.handle(rpc) // buffered by the transport
+		case q := <-r.answered:
+			r.deliver(raft.RPC{Command: q})
 		case <-r.ended:
 			return
 		}
+	}
+}
+
+// awaitStart waits until Raft has started, and reports whether it has.
+func (r receiver) awaitStart() bool {
+	select {
+	case <-r.started:
+		return true
+	case <-r.ended:
+		return false
 	}
 }
 
@@ -41,26 +51,32 @@ func (r receiver) handle(rpc raft.RPC) raft.RPCResponse {
 		return r.appendEntries(q)
 	case *raft.InstallSnapshotRequest:
 		return r.installSnapshot(q, rpc.Reader)
-	case *raft.TimeoutNowRequest:
-		defer r.lockRole()()
 	}
 	return r.deliver(rpc)
 }
 
-// heartbeat passes a heartbeat to Raft, which handles it outside its main loop.
-func (r receiver) heartbeat(q raft.RPC, handle func(raft.RPC)) {
+// heartbeat answers a heartbeat. Raft's own handler is not used, because it changes the term and the state beside
+// the main loop: a leader that it has deposed appends one more write, with its successor's term.
+//
+// A heartbeat of a follower's own term changes neither, so it is answered at once, even while the main loop waits for
+// the disk. The main loop gets it later, to restart the election timer.
+func (r receiver) heartbeat(rpc raft.RPC) {
+	if !r.awaitStart() {
+		return
+	}
+	q := rpc.Command.(*raft.AppendEntriesRequest)
 	r.Contact.heard()
-	r.stall.heartbeat(q.Command.(*raft.AppendEntriesRequest).Term)
-	defer r.lockRole()()
-	handle(q)
-}
-
-// lockRole serializes heartbeats and TimeoutNow requests. Raft becomes a candidate first and notes the
-// transfer second (timeoutNow in raft.go). A heartbeat in between would make it a follower again, and the
-// leader would refuse writes until its transfer timed out.
-func (r receiver) lockRole() (unlock func()) {
-	r.role <- struct{}{}
-	return func() { <-r.role }
+	r.stall.heartbeat(q.Term)
+	if r.raft.State() != raft.Follower || r.raft.CurrentTerm() != q.Term {
+		rpc.RespChan <- r.deliver(rpc)
+		return
+	}
+	select {
+	case r.answered <- q:
+	default: // an earlier one still waits
+	}
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
+	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: q.Term, LastLog: r.raft.LastIndex(), Success: true}, nil)
 }
 
 // deliver gives raft a request and waits for the response.

@@ -17,15 +17,17 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// faultyLog fails its appends or its deletions on demand.
+// faultyLog fails its appends or its deletions on demand, or is slow.
 type faultyLog struct {
 	*raft.InmemStore
 	failStore, failDelete atomic.Bool
+	delay                 time.Duration // of each append
 }
 
 func (*faultyLog) IsMonotonic() bool { return true }
 
 func (l *faultyLog) StoreLogs(logs []*raft.Log) error {
+	time.Sleep(l.delay)
 	if l.failStore.Load() {
 		return syscall.ENOSPC
 	}
@@ -48,37 +50,32 @@ func check(t *testing.T, err error) {
 
 var twoVoters = raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "one"}, {ID: "n2", Address: "two"}}})
 
+// receiving returns the member n1 with a running receiver. The caller adds the library's Raft.
+func receiving(t *testing.T, disk *Disk) *Raft {
+	r := &Raft{self: model.Member{ID: "n1"}, Disk: disk, Contact: newContact(), lifetime: t.Context(), inbox: make(chan raft.RPC),
+		answered: make(chan *raft.AppendEntriesRequest, 1), started: make(chan struct{}), ended: make(chan struct{})}
+	r.stall.changed = disk.signal
+	close(r.started)
+	go receiver{r}.run(nil)
+	t.Cleanup(func() { close(r.ended) })
+	return r
+}
+
 // followerWithTail returns a follower with a real Raft. Entries 1 and 2 have term 1. Entries 3 to 20 are an
 // uncommitted tail of term 2.
 func followerWithTail(t *testing.T) (receiver, *faultyLog) {
 	t.Helper()
-	return followerWithSpy(t, func(func(raft.RPC)) {})
-}
-
-// heartbeatSpy is a transport that exposes Raft's heartbeat handler.
-type heartbeatSpy struct {
-	inboxTransport
-	reveal func(handle func(raft.RPC))
-}
-
-func (b heartbeatSpy) SetHeartbeatHandler(handle func(raft.RPC)) { b.reveal(handle) }
-
-// followerWithSpy is like followerWithTail, and calls reveal with Raft's heartbeat handler.
-func followerWithSpy(t *testing.T, reveal func(handle func(raft.RPC))) (receiver, *faultyLog) {
-	t.Helper()
 	log := &faultyLog{InmemStore: raft.NewInmemStore()}
 	check(t, log.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: twoVoters}, {Index: 2, Term: 1}}))
 	check(t, log.StoreLogs(entries(3, 20, 2)))
-	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), role: make(chan struct{}, 1), Contact: newContact(),
-		Disk: newDisk(t.Context(), log, "data", false, appliedAt(2))}
-	r.stall.changed = r.Disk.signal
+	r := receiving(t, newDisk(t.Context(), log, "data", false, appliedAt(2)))
 	cache, err := newChunkLog(r.Disk, r.Elected)
 	check(t, err)
 	conf := settings("n1", slog.New(slog.DiscardHandler))
 	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
 	_, trans := raft.NewInmemTransport("one")
 	r.logs = cache
-	r.raft, err = raft.NewRaft(conf, nopFSM{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), heartbeatSpy{inboxTransport{trans, r.inbox}, reveal})
+	r.raft, err = raft.NewRaft(conf, nopFSM{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), inboxTransport{trans, r.inbox})
 	check(t, err)
 	r.Engine = &Engine{raft: r.raft}
 	t.Cleanup(func() { check(t, r.raft.Shutdown().Error()) })

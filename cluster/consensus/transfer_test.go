@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/theseusd/theseus/model"
 )
 
 // fakeFollowers is a transport whose followers grant every request.
@@ -19,6 +17,8 @@ type fakeFollowers struct {
 	slow     atomic.Bool // n2 takes 100 ms to answer appends with entries
 	timedOut chan struct{}
 }
+
+func (f *fakeFollowers) Consumer() <-chan raft.RPC { return f.of.inbox }
 
 func (*fakeFollowers) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
@@ -51,8 +51,7 @@ func leading(t *testing.T) (*Raft, *fakeFollowers) {
 	log := &faultyLog{InmemStore: raft.NewInmemStore()}
 	voters := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "one"}, {ID: "n2", Address: "two"}, {ID: "n3", Address: "three"}}}
 	check(t, log.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(voters)}))
-	r := &Raft{self: model.Member{ID: "n1"}, lifetime: t.Context(), started: make(chan struct{}), Disk: newDisk(t.Context(), log, "data", false, appliedAt(1))}
-	close(r.started)
+	r := receiving(t, newDisk(t.Context(), log, "data", false, appliedAt(1)))
 	conf := settings("n1", slog.New(slog.DiscardHandler))
 	conf.PreVoteDisabled = true
 	_, trans := raft.NewInmemTransport("one")
@@ -89,13 +88,12 @@ func TestTransfer_NotDelayedIfTargetIsUpToDate(t *testing.T) {
 
 func TestTransfer_HeartbeatRacesTimeoutNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var fastPath func(raft.RPC)
-		r, _ := followerWithSpy(t, func(handle func(raft.RPC)) { fastPath = handle })
+		r, _ := followerWithTail(t)
 		wantAccepted(t, r.appendEntries(appendAfter(20, 2, nil)))
 		beaten := make(chan raft.RPCResponse, 1)
 		r.raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 			if o.Data == raft.Candidate { // Raft has not yet noted that this election is a leadership transfer
-				go r.heartbeat(raft.RPC{Command: appendAfter(0, 0, nil), RespChan: beaten}, fastPath)
+				go r.heartbeat(raft.RPC{Command: appendAfter(0, 0, nil), RespChan: beaten})
 				time.Sleep(time.Millisecond)
 			}
 			return false

@@ -87,9 +87,9 @@ type transport struct {
 	of *Raft
 }
 
-// SetHeartbeatHandler is called once, by raft.
-func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(q raft.RPC) { receiver{t.of}.heartbeat(q, handle) })
+// SetHeartbeatHandler is called once, by raft. It installs the receiver in place of Raft's handler.
+func (t transport) SetHeartbeatHandler(func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(receiver{t.of}.heartbeat)
 }
 
 // AppendEntries sends new entries and commits immediately, and delays redundant appends.
