@@ -9,16 +9,19 @@ run-groups   = $(compile) ./e2e/skips && $(GO) run ./e2e/skips $(1) e2e/skips.tx
 # These are compiled first, because go commands that run at the same time would each compile them.
 shared-packages = ./cmd/theseusd ./cmd/theseus ./e2e/lab
 
+# Runs the groups of the first argument, and then those of the second with nothing beside them. End-to-end tests need
+# that: beside other work their clients starve, and their members hold elections.
+run-apart = $(call run-groups,$(3)) $(1); first=$$?; $(call run-groups,$(3)) $(2) && exit $$first
+
 # Without root nothing is installed, and the tests that need root or a missing program are left out.
 # With STRICT=1 the packages in `raced` run under the race detector instead, and the simulator judges every command.
 test: $(if $(root),,test-packages)
 	@$(compile) $(shared-packages)
-	@umask 022; $(call run-groups,$(if $(root),-partial)) unit-plain e2e-stories$(if $(STRICT),$(comma)unit-race) unit-simulator
-	@echo "make test-all adds lint, the sweeps, the tests of apt, and the other end-to-end tests"
+	@umask 022; $(call run-apart,unit-plain unit-simulator$(if $(STRICT),$(comma)unit-race),e2e-stories,$(if $(root),-partial))
+	@echo "make test-all adds lint, the sweeps, and the other end-to-end tests"
 
-# The end-to-end tests run alone. Beside other work their clients starve, and their members poll for longer.
 test-rest: packages
-	@$(run-groups) lint,unit-crashes,unit-era unit-sweeps; first=$$?; $(run-groups) e2e-tests && exit $$first
+	@$(call run-apart,lint$(comma)unit-crashes$(comma)unit-era unit-sweeps,e2e-tests)
 
 test-all:
 	@$(MAKE) --no-print-directory --keep-going -j1 test test-rest STRICT=1
@@ -73,15 +76,18 @@ race-test = CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(unit) -p 4 -rac
 unit-race:
 	$(race-test) -json $(filter $(raced),$(longest)) $(raced)
 
-# The tests that unit-plain leaves to unit-sweeps, and their packages. TestReal* start apt or dnf thousands of
-# times, and TestCanary_RollbackTest links the daemon for each of its cases.
-slow      = ($(shell $(call names,!race))|TestReal.*|TestCanary_RollbackTest)
+# The tests that unit-plain leaves to unit-sweeps, and their packages. TestCanary_RollbackTest links the daemon for each of its cases.
+slow      = ($(shell $(call names,!race))|TestCanary_RollbackTest)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/simulation
 long-simulations = ^TestStress|^TestYear|_Sweep$$
 
+# Only make thorough runs these. They start apt or dnf thousands of times, or simulate up to a thousand members.
+real-managers  = ^TestReal
+large-clusters = ^TestStress_(LargeCluster|.*AtManySizes)
+
 unit-plain:
-	$(GO) test $(unit) -p 4 -skip '^$(slow)$$' \
+	$(GO) test $(unit) -p 4 -skip '^$(slow)$$|$(real-managers)' \
 		-json $(filter-out $(simulator) $(if $(STRICT),$(raced)),$(longest) $(tested))
 
 unit-simulator:
@@ -90,10 +96,10 @@ unit-simulator:
 unit-era:
 	$(GO) test $(unit) -tags fault,era -run Conversion -json ./store/fsm
 
-# RAPID_CHECKS is the number of random cases per property. Each start of dnf takes a second, so make thorough has its tests.
+# RAPID_CHECKS is the number of random cases per property.
 unit-sweeps:
-	RAPID_CHECKS=25 $(GO) test $(unit) -run '^$(slow)$$' -skip '^TestRealDnf' -json $(filter-out $(simulator),$(with-slow))
-	$(GO) test $(unit) -run '$(long-simulations)' -json $(simulator)
+	RAPID_CHECKS=25 $(GO) test $(unit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
+	$(GO) test $(unit) -run '$(long-simulations)' -skip '$(large-clusters)' -json $(simulator)
 
 unit-crashes:
 	$(GO) test $(unit) -tags fault -json $(call only,fault)

@@ -84,15 +84,15 @@ thorough-archive: packages
 	$(GO) test $(limit) -tags thorough -count=1 -run TestDebianArchive -json ./host/apt
 
 thorough-managers: packages
-	$(GO) test $(unit) -timeout=2h -tags thorough -run TestReal -json ./host/installer
+	$(GO) test $(unit) -timeout=2h -tags thorough -run '$(real-managers)' -json ./host/installer
 
 # Rollouts of up to a thousand members.
 thorough-sizes:
-	$(GO) test $(unit) -tags thorough -run 'TestStress_(LargeCluster|RollbackAtManySizes)|_ThousandHosts' \
+	$(GO) test $(unit) -tags thorough -run '$(large-clusters)|_ThousandHosts' \
 		-json $(simulator) ./upgrader ./upgrader/rollout
 
 thorough-steps:
-	$(GO) test $(unit) -run '$(long-simulations)' -json $(simulator) -every-step
+	$(GO) test $(unit) -run '$(long-simulations)' -skip '$(large-clusters)' -json $(simulator) -every-step
 
 thorough-estates:
 	$(GO) test $(unit) -run TestEstate_Sweep -json $(simulator) -estates 1000 -every-step
@@ -109,4 +109,4 @@ thorough-years-b:
 
 # The simulator's goroutines take turns, and upgrader/agent/wiring runs the same agents concurrently.
 thorough-race: packages
-	$(race-test) -skip '^TestReal' -json $(filter-out $(raced) $(simulator),$(tested))
+	$(race-test) -skip '$(real-managers)' -json $(filter-out $(raced) $(simulator),$(tested))
