@@ -166,6 +166,7 @@ func newCluster(t *testing.T, change func(*lab.Plan)) *lab.Cluster {
 	if change != nil {
 		change(&p)
 	}
+	p.Env = append(p.Env, "APT_CONFIG="+filepath.Join(builder.Root(), "e2e/testdata/apt.conf"))
 	c, err := lab.Start(testContext(t), p)
 	t.Cleanup(func() { end(t, c, dir) })
 	check(t, err)
