@@ -250,29 +250,6 @@ func TestFailover_NeedsAnotherVoter(t *testing.T) {
 	refused(t, a, http.StatusForbidden, "join token")
 }
 
-// Checks each member's safe-to-stop answer by stopping it, at several cluster sizes and with one member down.
-func TestSafeToStop_ClusterSizes(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := testContext(t)
-	for {
-		size := len(c.Members)
-		stopEach(t, c, c.Members)
-		if last := c.Members[size-1]; size >= 3 {
-			check(t, last.Stop(ctx))
-			stopEach(t, c, c.Members[:size-1])
-			check(t, last.Start())
-			check(t, last.AwaitReady(ctx))
-		}
-		if size == largestStopped {
-			return
-		}
-		m := extraMember(t, c)
-		check(t, c.Join(ctx, m))
-		c.Members = append(c.Members, m)
-	}
-}
-
 // stopEach queries each running member, and stops all that are safe to stop and one that is not.
 func stopEach(t *testing.T, c *lab.Cluster, up []*lab.Member) {
 	t.Helper()

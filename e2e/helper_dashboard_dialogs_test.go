@@ -115,3 +115,19 @@ func checkRoleChange(t *testing.T, admin, guest *browser.Page, other colleague) 
 	other.sends("PUT", "users/admin", `{"Name":"admin","Roles":["viewer"]}`)
 	check(t, admin.Await("admin · viewer"))
 }
+
+func awaitValue(t *testing.T, p *browser.Page, script, want string) {
+	t.Helper()
+	check(t, lab.Until(testContext(t), script+" to be "+want, func() (bool, error) {
+		got, err := p.Value("(" + script + ")")
+		return got == want, err
+	}))
+}
+
+// closeWith clicks a dialog's button, and waits until the dialog has closed.
+func closeWith(t *testing.T, p *browser.Page, button string) {
+	t.Helper()
+	awaitValue(t, p, `document.querySelector("dialog[open]") !== null`, "true")
+	check(t, p.Click(button))
+	awaitValue(t, p, `document.querySelector("dialog") === null`, "true")
+}

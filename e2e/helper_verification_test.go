@@ -29,3 +29,20 @@ func checkVerify(t *testing.T, c *lab.Cluster, version string) {
 		}
 	}
 }
+
+// checkServedExcept checks that only clients of the killed member saw failures, and that no write is lost.
+func checkServedExcept(t *testing.T, load *lab.Load, killed, m *lab.Member) {
+	t.Helper()
+	tallies := load.Stop()
+	if tallies.Requests() == 0 {
+		t.Error("there was no load")
+	}
+	for _, tally := range tallies {
+		if tally.Failed > 0 && (killed == nil || tally.Addr != killed.API) {
+			t.Errorf("%d of %d requests of %s failed: %v", tally.Failed, tally.Requests, tally.Client, tally.Failures)
+		}
+	}
+	if err := load.Lost(testContext(t), m); err != nil {
+		t.Error(err)
+	}
+}

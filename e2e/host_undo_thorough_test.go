@@ -274,3 +274,58 @@ func TestHosts_Undo(t *testing.T) {
 		}
 	}
 }
+
+func TestUndo_SuspectsAndForward(t *testing.T) {
+	t.Parallel()
+	l := newDoorLab(t)
+	notes := func(version string) lab.Deb { return lab.Deb{Name: "notes", Version: version} }
+	picky := func(version, check string) lab.Deb {
+		d := doorDeb(version, fmt.Sprintf(doorScript, 2222))
+		d.Files["/usr/lib/systemd/system/door.service"] += "[Service]\nExecStartPre=" + check + "\n"
+		return d
+	}
+	l.publish(notes("1"), picky("1-1", "/usr/bin/test ! -e /var/converted"))
+	l.onEach("apt-get update -qq; apt-get install -y -qq notes door")
+
+	// The unit is dead by the time that its library is looked for.
+	module := doorModule("2")
+	module.Files["/usr/share/perl5/Door.pm"] = "die"
+	l.publish(module, notes("2"))
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "The update of libdoor", "1 update undone; still installed: notes")
+
+	// The old postinst fails, since its daemon refuses the new data.
+	l.publish(notes("3"), picky("1-2", "/usr/bin/touch /var/converted"))
+	l.theseus(0, patchNow)
+	wantWords(t, unwrapped(l.theseus(8, "host undo --yes --probation 1s")), "with the old version: door")
+	l.wantVersions("door", everywhere("1-2"))
+	l.wantVersions("notes", everywhere("2"))
+}
+
+// The update renames a unit, and adds another.
+func TestUndo_RenamedUnit(t *testing.T) {
+	t.Parallel()
+	l := newDoorLab(t)
+	const state = "find /etc/systemd/system -type l; systemctl is-active door gate bell || true"
+	before := l.onEach(state)
+	const units = "/usr/lib/systemd/system/"
+	next := doorDeb("1-1", fmt.Sprintf(doorScript, 2222))
+	next.Files[units+"gate.service"] = next.Files[units+"door.service"]
+	next.Files[units+"bell.service"] = strings.Replace(next.Files[units+"door.service"], "door", "sleep infinity", 1)
+	delete(next.Files, units+"door.service")
+	next.Files["/DEBIAN/preinst"] = "#!/bin/sh\nsystemctl disable --now door\n"
+	next.Files["/DEBIAN/postinst"] = `#!/bin/sh
+		for unit in gate.service bell.service; do
+			if deb-systemd-helper was-enabled $unit; then deb-systemd-helper enable $unit; fi
+			systemctl daemon-reload; systemctl is-enabled $unit && systemctl start $unit
+		done`
+	l.publish(next)
+	l.onEach("rm /var/lib/dpkg/info/door.postinst; apt-get clean") // it would enable the old unit
+	l.theseus(0, patchNow)
+	l.theseus(0, "host undo --yes --probation 1s")
+	l.wantAsBefore(state, before)
+
+	next.Version = "1-2"
+	l.publish(next)
+	l.theseus(0, patchNow)
+	l.onEach("systemctl is-enabled gate; systemctl is-enabled bell")
+}

@@ -62,7 +62,6 @@ func hangUp(t *testing.T, c *lab.Cluster) (stop func()) {
 // Only one member is out of service at a time. Neither SIGHUP nor a closed log pipe affects the upgrade.
 func TestHooks_RunAroundEachTurn(t *testing.T) {
 	t.Parallel()
-	client := buildGeneratedClient(t)
 	var hook, file string
 	c := newCluster(t, func(p *lab.Plan) {
 		withHooks(&hook, &file, `[ $THESEUS_HOOK = drain ] || sleep 1`)(p)
@@ -77,13 +76,14 @@ func TestHooks_RunAroundEachTurn(t *testing.T) {
 	before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 
 	stop := hangUp(t, c)
-	end := upgradedByGenerated(t, c, v110, client)
+	end := upgraded(t, c, v110, quick)
 	stop()
 
 	if end.Status != "finished" || !end.Completed {
 		t.Fatalf("the upgrade ended %+v", end)
 	}
 	runs(t, c, before, v110, samePID)
+	checkAPIDescription(t, c)
 	var want []string
 	for _, name := range turns(end.Transcript) {
 		want = append(want, name+" drain 1.0.0 1.1.0", name+" post 1.0.0 1.1.0")

@@ -47,3 +47,12 @@ func TestJoin_IncompatibleVersion(t *testing.T) {
 
 // behind has a higher version than v110, and a lower protocol level.
 var behind = lab.Build{Version: "1.1.1"}
+
+// copyOf checks that two files have the same content.
+func copyOf(t *testing.T, path, as string) {
+	t.Helper()
+	got, want := must[string](t)(lab.FileImage(path)), must[string](t)(lab.FileImage(as))
+	if got != want {
+		t.Errorf("%s is %s, not %s as %s", path, got, want, as)
+	}
+}

@@ -160,3 +160,92 @@ func reachable(t *testing.T, bin string) string {
 	}
 	return bin
 }
+
+// Sentinel monitors a different group as mymaster, and the env file names that one. The other group began as
+// a replica of this one, so its second replication ID matches.
+func TestRecipe_RedisForeignGroup(t *testing.T) {
+	t.Parallel()
+	r := startRecipeRedis(t)
+	foreign := r.server(t, recipePort(t), follows(r.primary))
+	foreign.succeeds(manifest.Healthy)
+	foreign.sh(redisCLI + "replicaof no one")
+	foreign.sh(sentinelCLI + "monitor mymaster $REDIS_HOST $REDIS_PORT 1;" + sentinelCLI + "set mymaster auth-pass d4t4")
+	r.primary.sh(redisCLI + "set key value")
+
+	r.primary.with("MASTER_NAME=").succeeds(manifest.Check)
+	r.replica.with("MASTER_NAME=").succeeds(manifest.Check)
+	primary := r.primary.with("MASTER_NAME=mymaster")
+	primary.fails(manifest.HandOver, "does not list this instance in the group mymaster")
+	primary.sh(redisCLI + "role | grep -x master;" + redisCLI + "get key | grep -x value")
+	primary.awaitFailure(manifest.Check, "mymaster at "+recipeHost)
+	r.replica.with("MASTER_NAME=mymaster").awaitFailure(manifest.Check, "correct MASTER_NAME in /etc/theseus/services/redis.env")
+	primary.awaitFailure(manifest.SafeToStop, "not this instance's")
+	primary.fails(manifest.Cluster, "not this instance's")
+
+	// A sentinel is asked about all of its groups.
+	r.sentinel.sh(sentinelCLI + "set cache quorum 9")
+	r.sentinel.fails(manifest.Healthy, "cache: NOQUORUM")
+	r.sentinel.with("MASTER_NAME=mymaster").succeeds(manifest.Healthy)
+}
+
+func TestRecipe_RedisRefusals(t *testing.T) {
+	t.Parallel()
+	r := startRecipeRedis(t)
+	in := r.primary
+	for env, reason := range map[string]string{
+		"SENTINEL_PASSWORD=":             "NOAUTH",
+		"SENTINEL_PASSWORD=wrong":        "SENTINEL_PASSWORD in /etc/theseus/services/redis.env",
+		"SENTINEL_PORT=" + recipePort(t): "SENTINEL_PORT",
+		"REDIS_HOST=192.0.2.9":           "is not an address of this host",
+		"MASTER_NAME=mymaster":           "no group mymaster: set MASTER_NAME in /etc/theseus/services/redis.env to one of cache",
+		"CONFIG_COMMAND=renamed":         "renamed or denied",
+		"REDIS_CONF=/dev/null":           "REDIS_CONF=" + in.dir + "/conf",
+		"REDIS_DIR=/":                    "REDIS_DIR=" + in.dir,
+	} {
+		in.with(env).awaitFailure(manifest.Check, reason)
+	}
+	in.sh("echo sentinel auth-user cache promoter > promoter")
+	in = in.with("SENTINEL_CONF=" + in.dir + "/promoter")
+	const acl, set = redisCLI + "acl setuser default ", redisCLI + "config set "
+	const sentinelACL = "REDISCLI_AUTH=watch redis-cli -e -h $SENTINEL_HOST -p $SENTINEL_PORT acl setuser default "
+	for _, c := range []struct {
+		command             manifest.Command
+		fault, mend, reason string
+	}{
+		{manifest.Check, acl + "'-client|pause'", acl + "+client", "'client pause"},
+		{manifest.Check, acl + "-replicaof", acl + "+replicaof", "'replicaof"},
+		{manifest.Check, acl + "-multi", acl + "+multi", "MULTI"},
+		{manifest.Check, sentinelACL + "'-sentinel|failover'", sentinelACL + "+sentinel", "'sentinel failover'"},
+		{manifest.Check, redisCLI + "acl setuser promoter +@all -slaveof", redisCLI + "acl setuser promoter +slaveof", "their user promoter may not run 'slaveof"},
+		{manifest.Check, set + "maxmemory 1", set + "maxmemory 0", "raise its maxmemory"},
+		{manifest.Healthy, set + "save '3600 1'; rm -f data.rdb; mkdir data.rdb; " + redisCLI + "bgsave", "rmdir data.rdb; " + set + "save ''", "MISCONF"},
+		{manifest.Check, "chmod -w conf", "chmod +w conf", "write its configuration file"},
+		{manifest.Check, set + "masterauth ''", set + "masterauth d4t4", "set masterauth"},
+		{manifest.Check, set + "masterauth stale", set + "masterauth d4t4", "set masterauth"},
+		{manifest.SafeToStop, set + "min-replicas-to-write 1", set + "min-replicas-to-write 0", "min-replicas-to-write is 1"},
+		{manifest.SafeToStop, sentinelCLI + "set cache quorum 9", sentinelCLI + "set cache quorum 1", "NOQUORUM"},
+	} {
+		in.sh(c.fault)
+		in.awaitFailure(c.command, c.reason)
+		in.sh(c.mend)
+		in.succeeds(c.command)
+	}
+
+	in.sh(set + "min-replicas-to-write 1")
+	r.replica.awaitFailure(manifest.SafeToStop, "min-replicas-to-write is 1")
+	r.replica.with("ALLOW_OUTAGE=yes").succeeds(manifest.SafeToStop)
+	second := r.server(t, recipePort(t), follows(in))
+	r.sentinel.logs("+slave slave " + second.sh("echo $REDIS_HOST:$REDIS_PORT"))
+	r.replica.succeeds(manifest.SafeToStop)
+	in.sh(set + "min-replicas-to-write 0")
+	second.stop()
+	r.replica.awaitFailure(manifest.SafeToStop, "no replica to promote; down or out of sync")
+
+	r.sentinel.logs("+sentinel ")
+	r.sentinel.succeeds(manifest.SafeToStop)
+	third, _ := r.startSentinel(t, recipePort(t))
+	r.sentinel.repeats(sentinelCLI + "ckquorum cache | grep 'OK 3'")
+	r.sentinel.succeeds(manifest.SafeToStop)
+	third.stop()
+	r.sentinel.awaitFailure(manifest.SafeToStop, "too few sentinels would be left to fail over cache")
+}

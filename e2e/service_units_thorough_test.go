@@ -54,3 +54,51 @@ func TestUnits_ProblemsAfterUpgradeAreReported(t *testing.T) {
 			touch /run/elsewhere; theseus service restart app --probation 0s || true; rm /run/elsewhere`, []string{"the healthy command succeeds while app.service is stopped"}},
 	})
 }
+
+func TestUnits_Findings(t *testing.T) {
+	t.Parallel()
+	refusal := func(name, script string, want ...string) unitCase {
+		return unitCase{name, script + "; stage; findings", append(want, "exit 6")}
+	}
+	newUnitHost(t).runCases([]unitCase{
+		{"none", "stage; findings", []string{"exit 0"}},
+		refusal("RefuseManualStop", `app RefuseManualStop=yes`, "app.service has RefuseManualStop=yes"),
+		refusal("RefuseManualStart", `other part PartOf=app.service; unit part.service.d/refuse.conf RefuseManualStart=yes`, "part.service, which stops with app.service, has RefuseManualStart=yes"),
+		refusal("masked", `other part PartOf=app.service; app PropagatesStopTo=part.service; ln -sf /dev/null /run/units/part.service; systemctl daemon-reload`, "is masked"),
+		refusal("transient", `systemd-run -q -u job -p PartOf=app.service sleep infinity; echo job.service >>/run/added`, "job.service, which stops with app.service, is transient"),
+		refusal("Upholds", `other keeper Upholds=app.service`, "keeper.service has Upholds=app.service"),
+		refusal("SuccessAction", `app SuccessAction=exit`, "has SuccessAction=exit"),
+		refusal("KillMode", `app [Service] KillMode=none`, "stopping it leaves its processes running"),
+		refusal("the member depends on it", `unit theseusd.service.d/case.conf Requires=app.service`, "theseusd.service, which stops with app.service, performs the upgrade"),
+		refusal("Requires", `app Requires=gone.service`, "it needs gone.service, which is not-found"),
+		refusal("Requisite", `other off; systemctl stop off; app Requisite=off.service`, "Requisite=off.service, which is not active"),
+		refusal("EnvironmentFile", `app [Service] EnvironmentFile=/etc/gone EnvironmentFile=-/etc/optional`, "EnvironmentFile=/etc/gone is missing", "!optional"),
+		refusal("ExecStartPre", `app [Service] ExecStartPre=/bin/gone ExecStartPre=-/bin/optional`, "its program /bin/gone is missing", "!optional"),
+		refusal("Condition", `app ConditionPathExists=/etc/gone ConditionPathExists=/etc`, "its conditions are not met (ConditionPathExists=/etc/gone)"),
+		refusal("ExecStart names another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/srv/copy/bin/app /opt/app/run'`,
+			"app.service starts /srv/copy/bin/app, which is another copy of /opt/app/bin/app"),
+		{"FailureAction", `app FailureAction=exit; stage; findings; findings --ignore unit`, []string{"has FailureAction=exit", "--ignore unit", "exit 6", "exit 0"}},
+		refusal("StartLimitAction", `app StartLimitAction=exit`, "has StartLimitAction=exit"),
+		refusal("OnSuccess", `app OnSuccess=standby.service`, "has OnSuccess=standby.service"),
+		refusal("NeedDaemonReload", `app; touch -d +1hour /run/units/app.service.d/case.conf`, "systemctl daemon-reload"),
+		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),
+		refusal("a second unit runs a script of the files", `unit job.service [Service] Type=exec 'ExecStart=/bin/sh /opt/app/job.sh'; mkfifo /run/never; echo 'read -r _ </run/never' >/opt/app/job.sh
+			systemctl start job; await 'ls -l /proc/$(systemctl show job -p MainPID --value)/fd | grep job.sh'; rm /opt/app/job.sh`, "job.service also runs its files"),
+		{"a second instance outside the unit", `stage; mkfifo /run/stray; /opt/app/bin/app -c 'echo >/run/stray; read -r _ </run/stray' & read -r _ </run/stray; findings; kill $!`,
+			[]string{"/opt/app/bin/app outside app.service", "exit 6"}},
+		{"the unit's secrets in its log", `app [Service] Environment=API_SECRET=sesame-77; stage 'echo "bad $API_SECRET" >&2; exit 3'; begin; outcome`,
+			[]string{"bad ***", "!sesame-77"}},
+		{"the unit's environment", `mkdir -p /run/env; echo 'B="from a file"' >/run/env/a; echo B=hidden >/run/env/.b
+			echo API_SECRET=sesame-77 >/run/env/c; systemctl set-environment M=manager
+			app [Service] 'Environment=A=%N B=unit C=gone' 'EnvironmentFile=/run/env/*' EnvironmentFile=-/etc/optional UnsetEnvironment=C
+			systemctl restart app; healthy; shown='$A/$B/$C/$M/$RUNTIME_DIRECTORY/$API_SECRET'
+			xargs -0 -a /proc/$(systemctl show app -p MainPID --value)/environ sh -c 'env -i "$@" sh -c "echo unit=$0"' "$shown" | sed s/sesame-77/S/
+			stage '' 'unit-environment: true' "safe-to-stop: echo command=$shown; false"; findings; systemctl unset-environment M`,
+			[]string{"unit=app/from a file//manager//run/app/S", "command=app/from a file//manager//run/app/***", "!sesame-77"}},
+		{"a typo in healthy", `stage '' 'healthy: tets -s /run/app/version'; findings`, []string{"with the new manifest, healthy failed (exit status 127)", "exit 6"}},
+		{"a typo in before-rollback", `stage '' 'before-rollback: test -e /x || rmm /y'; findings`, []string{"before-rollback calls rmm, which is not found on this host for the user root", "exit 6"}},
+		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},
+		refusal("the unit runs none of the files", `app [Service] ExecStart= 'ExecStart=/bin/sh -c "echo 1.0.0 >/run/app/version; exec sleep infinity"'; systemctl restart app; healthy`,
+			"app.service runs none of the adopted files"),
+	})
+}

@@ -1,10 +1,10 @@
 # The tests at full size, in parts that should each take less than 25 minutes on two cores. They are compiled like a release.
 
 .PHONY: thorough thorough-names thorough-e2e thorough-sweeps thorough-trees thorough-power thorough-archive thorough-managers
-.PHONY: thorough-sizes thorough-estates thorough-teams thorough-steps thorough-years-a thorough-years-b thorough-race
+.PHONY: thorough-sizes thorough-estates thorough-teams thorough-steps thorough-years-a thorough-years-b thorough-race thorough-pages
 
 # These parts are groups, as in test.mk.
-groups-1 = lint-workflows,thorough-sweeps thorough-trees,thorough-power,thorough-archive
+groups-1 = lint-workflows,thorough-sweeps thorough-trees,thorough-power,thorough-archive,thorough-pages
 groups-2 = thorough-managers
 groups-3 = thorough-sizes thorough-steps
 groups-4 = thorough-estates thorough-teams
@@ -82,6 +82,9 @@ thorough-power:
 
 thorough-archive: packages
 	$(GO) test $(limit) -tags thorough -count=1 -run TestDebianArchive -json ./host/apt
+
+thorough-pages: packages
+	$(GO) test $(limit) -tags thorough -count=1 -json ./e2e/browser
 
 thorough-managers: packages
 	$(GO) test $(unit) -timeout=2h -tags thorough -run '$(real-managers)' -json ./host/installer

@@ -90,3 +90,13 @@ func TestHeadline_AutomaticRollback(t *testing.T) {
 	o.showsOnce("The upgrade of shop to 2.0.0 failed, and was rolled back to 1.0.0.")
 	o.showsOnce("n1: shop is not healthy")
 }
+
+func (o operator) showsOnce(text string) {
+	o.t.Helper()
+	o.check(o.Await(text))
+	shown, err := o.Text()
+	o.check(err)
+	if n := strings.Count(shown, text); n != 1 {
+		o.t.Errorf("the page shows %q %d times:\n%s", text, n, shown)
+	}
+}

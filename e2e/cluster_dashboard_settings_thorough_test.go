@@ -1,3 +1,5 @@
+//go:build thorough
+
 package e2e
 
 import (
@@ -17,22 +19,6 @@ import (
 func fillField(t *testing.T, p *browser.Page, field, text string) {
 	t.Helper()
 	awaitValue(t, p, fmt.Sprintf(`(document.querySelector("[name=%s]") ?? {}).value = %q, document.querySelector("[name=%[1]s]") !== null`, field, text), "true")
-}
-
-func awaitValue(t *testing.T, p *browser.Page, script, want string) {
-	t.Helper()
-	check(t, lab.Until(testContext(t), script+" to be "+want, func() (bool, error) {
-		got, err := p.Value("(" + script + ")")
-		return got == want, err
-	}))
-}
-
-// closeWith clicks a dialog's button, and waits until the dialog has closed.
-func closeWith(t *testing.T, p *browser.Page, button string) {
-	t.Helper()
-	awaitValue(t, p, `document.querySelector("dialog[open]") !== null`, "true")
-	check(t, p.Click(button))
-	awaitValue(t, p, `document.querySelector("dialog") === null`, "true")
 }
 
 func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {

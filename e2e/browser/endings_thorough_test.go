@@ -1,3 +1,5 @@
+//go:build thorough
+
 package browser
 
 import (
@@ -83,15 +85,5 @@ func (o operator) showsPlainly(summary *view.Summary) {
 		if one != "" && strings.Count(text, one) > 1 {
 			o.t.Errorf("the page repeats %q:\n%s", one, text)
 		}
-	}
-}
-
-func (o operator) showsOnce(text string) {
-	o.t.Helper()
-	o.check(o.Await(text))
-	shown, err := o.Text()
-	o.check(err)
-	if n := strings.Count(shown, text); n != 1 {
-		o.t.Errorf("the page shows %q %d times:\n%s", text, n, shown)
 	}
 }
