@@ -23,7 +23,7 @@ var (
 
 var (
 	hostTests = []suite{{dir: "host/instance"}, {dir: "host/adopt"},
-		{dir: "host/deploy", skip: "OtherMountNamespace"}, // the sandbox forbids mounts
+		{dir: "host/deploy", skip: "OtherMountNamespace|StopsAtMount"}, // the sandbox forbids mounts
 		{dir: "host/patch"}, {dir: "host/rootcall"}, {dir: "host"}, helperTests}
 	systemTests = append([]suite{{dir: "host/system"}, {dir: "host/kernel"}, {dir: "host/pkgmgr"},
 		{dir: "host/apt"}, {dir: "host/dnf"}, {dir: "host/undo"},
