@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/host"
@@ -87,4 +88,23 @@ func TestDrift_HelperDiesOnce(t *testing.T) {
 			h.Check(err)
 		})
 	})
+}
+
+func TestExchange_RefusalNeedsNoPackage(t *testing.T) {
+	client, helper := net.Pipe()
+	go func() {
+		defer helper.Close()
+		json.NewDecoder(helper).Decode(new(Request))
+		json.NewEncoder(helper).Encode(Response{Kind: model.Refused})
+	}()
+	pkg := strings.NewReader("a package")
+
+	a, err := exchange(client, Request{}, pkg)
+
+	if err != nil || a.Kind != model.Refused {
+		t.Errorf("got %q, %v; want the refusal", a.Kind, err)
+	}
+	if int64(pkg.Len()) != pkg.Size() {
+		t.Error("sent a package that the helper had not asked for")
+	}
 }
