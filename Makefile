@@ -2,7 +2,7 @@
 # make demo-hosts   as root on Debian 12 or 13: two etcd clusters are patched and rebooted, and a bad update is undone; KEEP=1 leaves them running
 # make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try with curl or in the browser
 # make test         [STRICT=1]: unit tests, the simulator, and an upgrade of Theseus and of a service; without root it names what it leaves out
-# make test-all     make test STRICT=1, then make test-rest: lint, sweeps, and an end-to-end test of each feature; needs root
+# make test-all     make test STRICT=1, then make test-rest: lint, sweeps, and end-to-end tests of the main features; needs root
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
 # make thorough     [PART=n]: all tests at full size, or one part of them; downloads from Debian and, with micromamba, conda-forge

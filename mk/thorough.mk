@@ -22,7 +22,7 @@ e2e-12 = cluster_[a-c] cluster_[e-t] compat_
 e2e-13 = cluster_d
 e2e-14 = install_[a-p]
 e2e-15 = install_r
-e2e-16 = service_outage_test service_outage_thorough service_outage_back
+e2e-16 = service_outage_test service_outage_thorough
 e2e-17 = service_outage_crash
 e2e-18 = service_outage_units service_outage_writers
 e2e-19 = service_production_[e-n] service_production_[wz]
@@ -46,6 +46,7 @@ e2e-36 = host_alone
 e2e-37 = Kernel_BadOnes Kernel_Initrdless
 e2e-38 = Kernel_SecureBoot Kernel_GoodOne
 e2e-39 = Kernel_PowerCut Kernel_BootOnLVM
+e2e-40 = service_outage_back
 
 parts = $(shell printf '%s\n' $(patsubst groups-%,%,$(patsubst e2e-%,%,$(filter groups-% e2e-%,$(.VARIABLES)))) | sort -n)
 
