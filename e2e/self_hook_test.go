@@ -76,7 +76,7 @@ func TestHooks_RunAroundEachTurn(t *testing.T) {
 	before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 
 	stop := hangUp(t, c)
-	end := upgraded(t, c, v110, quick)
+	end := upgraded(t, c, v110, `{"probation":"1s","ignore":["issues"]}`) // n2 reports its lost log
 	stop()
 
 	if end.Status != "finished" || !end.Completed {
