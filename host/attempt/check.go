@@ -17,7 +17,7 @@ func Check(ctx context.Context, l records.Local, service, image, migration strin
 	}
 	c, err := p.commands(ctx, order{Migration: migration, Image: image, Member: l.Member})
 	if err != nil {
-		return host.Result{Failure: err.Error()}, nil
+		return host.Result{Failure: err.Error()}, ctx.Err()
 	}
 	if c.Check == "" {
 		return host.Result{Pending: true, NoCheck: true}, nil

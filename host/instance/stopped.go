@@ -21,7 +21,8 @@ import (
 
 // This file finds, before an outage, what its commands need and the stop of the unit would take away.
 
-// OutageFindings returns the reasons why the commands of a tree would fail once the service is stopped.
+// OutageFindings returns the reasons why the commands of a tree would fail once the service is stopped. The error
+// is set if ctx has ended, since a finding may then have no other cause.
 func (r Runner) OutageFindings(ctx context.Context, next records.Tree) ([]model.Finding, error) {
 	m := next.Manifest
 	checks, others := outageCommands(m)
@@ -35,7 +36,7 @@ func (r Runner) OutageFindings(ctx context.Context, next records.Tree) ([]model.
 	}
 	stream, err := r.Stream(ctx, next)
 	if err != nil {
-		return []model.Finding{hardFinding("the commands of the outage cannot be run: "+err.Error(), "")}, nil
+		return []model.Finding{hardFinding("the commands of the outage cannot be run: "+err.Error(), "")}, ctx.Err()
 	}
 	s := stopSurvey{Execution: e, m: m, commands: commands, env: stream.env}
 	if m.UnitEnvironment {
@@ -46,7 +47,7 @@ func (r Runner) OutageFindings(ctx context.Context, next records.Tree) ([]model.
 	s.namedFiles()
 	s.dynamicUser()
 	if len(s.found) > 0 || !slices.ContainsFunc(e.RuntimeDirs, hasEntries) || child.CheckView() != nil {
-		return s.found, nil
+		return s.found, ctx.Err()
 	}
 	stopped, err := r.releaseStream(ctx, next, true)
 	if err != nil {

@@ -1,9 +1,12 @@
 package instance
 
 import (
+	"context"
+	"errors"
 	"testing"
 
 	"github.com/theseusd/theseus/host/hosttest"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/model/manifest"
@@ -42,5 +45,25 @@ func TestOutageFindings(t *testing.T) {
 		next.Manifest.Migrations = []manifest.Migration{{Name: "schema", Phase: model.Offline, Run: "x", Undo: c.undo}}
 		r := hosttest.Must(NewRunner(hosttest.FakeApp, "root", "n1"))
 		wantFinding(h, hosttest.Must(r.OutageFindings(h.Context(), next)), c.want)
+	})
+}
+
+// A start waits only seconds for the survey. A host that is too slow for that has found no obstacle.
+func TestOutageFindings_CutOff(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		hosttest.FakeAdoption(h)
+		next := hosttest.Must(hosttest.FakeApp.Tree(hosttest.NewImage))
+		next.Manifest.UnitEnvironment = true
+		next.Manifest.Migrations = []manifest.Migration{{Name: "schema", Phase: model.Offline, Run: "x"}}
+		r := hosttest.Must(NewRunner(hosttest.FakeApp, "root", "n1"))
+		ctx, cancel := context.WithCancel(unit.WithSnapshot(h.Context()))
+		hosttest.Must(unitNamed(hosttest.AppUnit).Execution(ctx)) // the snapshot answers the first question
+		cancel()
+
+		found, err := r.OutageFindings(ctx, next)
+
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v and the findings %v, want %v", err, found, context.Canceled)
+		}
 	})
 }
