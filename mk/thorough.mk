@@ -26,7 +26,7 @@ e2e-16 = service_outage_test service_outage_thorough
 e2e-17 = service_outage_crash
 e2e-18 = service_outage_units service_outage_writers
 e2e-19 = service_production_[e-n] service_production_[wz]
-e2e-20 = service_production_[p-r]
+e2e-20 = service_production_p[ag]
 e2e-21 = service_recipe service_redis
 e2e-22 = service_[b-h]
 e2e-23 = service_[j-n] service_postgresql service_re[q-t]
@@ -47,6 +47,7 @@ e2e-37 = Kernel_BadOnes Kernel_Initrdless
 e2e-38 = Kernel_SecureBoot Kernel_GoodOne
 e2e-39 = Kernel_PowerCut Kernel_BootOnLVM
 e2e-40 = service_outage_back
+e2e-41 = service_production_postgresql service_production_r
 
 parts = $(shell printf '%s\n' $(patsubst groups-%,%,$(patsubst e2e-%,%,$(filter groups-% e2e-%,$(.VARIABLES)))) | sort -n)
 
