@@ -93,7 +93,7 @@ func TestStock_LeftAlone(t *testing.T) {
 	e := must[*lab.EtcdEstate](t)(l.InstallEtcdEstate(testContext(t), root, binaries(t, v100)))
 	l.apt, l.api, l.password = e.Apt, e.Admin, e.Password
 	l.publish(notesDeb("1.0.0", ""), toolDeb("1"))
-	check(t, l.Each(testContext(t), "theseus host enable --undo=false --take-over; apt-get update -qq; apt-get install -y -qq notes tool"))
+	check(t, l.Each(testContext(t), "theseus host enable --take-over; apt-get update -qq; apt-get install -y -qq notes tool"))
 	l.theseus(0, "host label n1 n2 n3 env=staging")
 	l.theseus(0, "host label n4 n5 n6 env=production")
 	var writers []*lab.Traffic
