@@ -56,6 +56,9 @@ func ServiceRows(a model.Archive, members map[string]model.Member, before *model
 				if i := slices.IndexFunc(before.Members, func(p model.Progress) bool { return p.Key() == row.Key() }); i >= 0 {
 					carryOver(&row, &before.Members[i], !kind.OfArchive(a).HasPackage || in.Image == b.Image)
 				}
+				if in.Image != b.Image && in.Version != b.Version { // it may have been adopted again since the last start
+					row.From, row.FromDeb, row.Image = in.Version, in.DebVersion, in.Image
+				}
 			}
 			rows = append(rows, row)
 		}

@@ -32,3 +32,16 @@ func TestServiceRows_NextRunKeepsDebianOrigin(t *testing.T) {
 		t.Errorf("a rollback would be shown as going to %s", got)
 	}
 }
+
+// A host that was adopted again between two starts no longer has the tree that it ran before the first.
+func TestServiceRows_NextRunRevertsToWhatHostRuns(t *testing.T) {
+	for _, version := range []string{"1.0.0", "0.9.0"} {
+		c := sceneOf(ofKV, atStep(model.StepReverted, "n1"))
+		in := &c.s.Members["n1"].Services[0]
+		in.Version, in.Image = version, "adopted again"
+		row := ServiceRows(c.u.Archive, c.s.Members, c.u, nil, "")[0]
+		if row.From != version || row.Image != in.Image {
+			t.Errorf("a revert would go to %s in the tree %q, want %s in %q", row.From, row.Image, version, in.Image)
+		}
+	}
+}
