@@ -28,7 +28,7 @@ e2e-18 = service_outage_units service_outage_writers
 e2e-19 = service_production_[e-n] service_production_[wz]
 e2e-20 = service_production_p[ag]
 e2e-21 = service_recipe service_redis
-e2e-22 = service_[b-h]
+e2e-22 = service_b service_c[m-z] service_[d-h]
 e2e-23 = service_[j-n] service_postgresql service_re[q-t]
 e2e-24 = service_s
 e2e-25 = service_[t-w]
@@ -42,12 +42,14 @@ e2e-32 = host_undo
 e2e-33 = host_w
 e2e-34 = Stock_FirstPatch Stock_AllHosts
 e2e-35 = Stock_Bad Stock_Harm
-e2e-36 = host_alone
+e2e-36 = Stock_LeftAlone
 e2e-37 = Kernel_BadOnes Kernel_Initrdless
 e2e-38 = Kernel_SecureBoot Kernel_GoodOne
 e2e-39 = Kernel_PowerCut Kernel_BootOnLVM
 e2e-40 = service_outage_back
 e2e-41 = service_production_postgresql service_production_r
+e2e-42 = service_clients
+e2e-43 = Stock_GoodUpdates
 
 parts = $(shell printf '%s\n' $(patsubst groups-%,%,$(patsubst e2e-%,%,$(filter groups-% e2e-%,$(.VARIABLES)))) | sort -n)
 
